@@ -47,9 +47,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 		return fmt.Errorf("%s still does not answer", k.Place)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	done := make(chan error, 1)
 	go func() {
-		defer cancel()
 		err := k.run(ctx)
 		<-k.busy
 		done <- err
