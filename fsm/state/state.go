@@ -181,6 +181,7 @@ func (o *Organization) addUser(old, user *directory.User) {
 
 // fill adds the users of an organization that has none yet, as addUser does, but all at once: a node that starts waits for it.
 func (o *Organization) fill(users []*directory.User) {
+	byName := slices.Clone(users)
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
 		o.users.Fill(users)
@@ -193,7 +194,6 @@ func (o *Organization) fill(users []*directory.User) {
 			}
 		})
 	})
-	byName := slices.Clone(users)
 	o.usersName.Fill(byName) // sorts them
 	var external []*directory.User
 	emails, sorted := make([]emailRow, 0, len(users)), make([]sortedName, 0, len(users))
