@@ -1,7 +1,9 @@
 package tree
 
 import (
+	"encoding/binary"
 	"iter"
+	"math/bits"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -72,7 +74,7 @@ func (s *Shelves) Fill(lines iter.Seq2[directory.Number, string]) {
 func (s *Shelves) Near(part string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for shelf := range s.all.From(shelf{number: (n + 1) / shelfSize}) {
-			if !strings.Contains(shelf.text, part) {
+			if !contains(shelf.text, part) {
 				continue
 			}
 			first := shelf.number * shelfSize
@@ -83,6 +85,26 @@ func (s *Shelves) Near(part string, n directory.Number) iter.Seq[directory.Numbe
 			}
 		}
 	}
+}
+
+// contains is strings.Contains for names, in which the first letter of a part is common: it looks at eight places at once, and compares only where
+// the first and the last byte both fit.
+func contains(text, part string) bool {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	if len(part) < 2 {
+		return strings.Contains(text, part)
+	}
+	end := len(part) - 1
+	first, last := ones*uint64(part[0]), ones*uint64(part[end])
+	for ; len(text) >= end+8; text = text[8:] {
+		differ := (binary.LittleEndian.Uint64([]byte(text[:8])) ^ first) | (binary.LittleEndian.Uint64([]byte(text[end:end+8])) ^ last)
+		for zeros := (differ - ones) &^ differ & highs; zeros != 0; zeros &= zeros - 1 {
+			if strings.HasPrefix(text[bits.TrailingZeros64(zeros)/8:], part) {
+				return true
+			}
+		}
+	}
+	return strings.Contains(text, part)
 }
 
 // Lines iterates over the lines that are not empty.

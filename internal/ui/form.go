@@ -281,6 +281,8 @@ func nextMark(page []byte) int {
 
 // take takes the parts of a form from its first to its last one, and returns how long they are.
 func (f *Form) take(z *html.Tokenizer, next part, page []byte) (length int) {
+	markup, _, _ := bytes.Cut(page, []byte("</form>"))
+	f.parts = make([]part, 0, 2*bytes.Count(markup, []byte("<"))+1) // a tag, and text behind it
 	for {
 		f.parts = append(f.parts, next)
 		length += len(next.raw)
