@@ -64,7 +64,7 @@ test: browser strace lint ## all tests: units, rules of the tree, SCIM conversat
 race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a member's entry without its lock while the member's address changes (updateLastAppended); make test runs that test.
 race: ## the concurrent packages under the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^TestSurroundings05_nodesMove$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/recovery ./console/webhook ./httpapi/...
+	$(GO) test -race -count=1 -timeout 20m -skip '^TestSurroundings05_nodesMove$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/move ./console/recovery ./console/webhook ./httpapi/...
 
 .PHONY: lint
 lint: ## formatting, vet and staticcheck, of every module

@@ -76,6 +76,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("applied_index", "Newest command entry in the state.", func() float64 { return float64(n.fsm.Index()) }),
 		gauge("seq", "Newest command in the state.", func() float64 { return float64(n.fsm.View().Seq()) }),
 		gauge("organizations", "Organizations in the ledger.", func() float64 { return float64(n.fsm.View().OrganizationCount()) }),
+		gauge("frozen_organizations", "Organizations that take no writes because they are being moved.", func() float64 { return float64(n.fsm.View().Frozen()) }),
 		gauge("sessions", "Open sessions in the ledger, expired ones that wait for the sweep included.", func() float64 { return float64(n.fsm.View().Sessions()) }),
 		gauge("last_backup_timestamp_seconds", "When the newest backup that was sent whole began, over whichever node; 0: there was none.", func() float64 {
 			return float64(n.fsm.View().Backup().At) / 1e6

@@ -45,6 +45,15 @@ func (s *Service) getBackup(ctx context.Context, at api.At, _ api.None) (api.Dow
 	}}, nil
 }
 
+// Backup writes a backup that the region takes by itself.
+func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
+	made, err := s.getBackup(ctx, api.At{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
+	if err != nil {
+		return err
+	}
+	return made.Write(ctx, to)
+}
+
 // noteTimeout bounds how long the end of a backup waits for a region without a leader.
 const noteTimeout = 5 * time.Second
 

@@ -383,10 +383,7 @@ func (s *Service) pinAlgorithm(ctx context.Context, at api.At, in api.AlgorithmC
 
 // secretPlace is where a connection's client secret lives; oidc opens it at the same place.
 func (s *Service) secretPlace(org directory.OrganizationID, id directory.ConnectionID) seal.Place {
-	return seal.Place{
-		Region: s.deps.Identity.Region, Cluster: s.deps.Identity.Cluster,
-		Organization: string(org), Row: string(id), Field: "client_secret",
-	}
+	return id.SecretRow().In(s.deps.Identity.Region, s.deps.Identity.Cluster, org)
 }
 
 // getConnection finds a connection of an organization. While it has two secrets its provider is asked whether it takes the newest. Errors:

@@ -240,7 +240,7 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 	work.SetLimit(rechecksAtOnce)
 	for o := range view.Organizations() {
 		for domain := range o.Domains() {
-			if ctx.Err() == nil && domain.Due(now) {
+			if ctx.Err() == nil && domain.Due(now) && view.Move(domain.Organization).State != directory.MoveFrozen {
 				work.Go(func() error {
 					at := api.At{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
 					_, err := s.check(ctx, at, domain)

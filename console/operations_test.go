@@ -19,7 +19,8 @@ var least = map[api.Authority]string{
 		returnConnectionRequest approveConnectionRequest disableConnectionRequest enableConnectionRequest reviewConnectionRequests
 		reviewRequests returnDirectorySync approveDirectorySync listMembers listRegionAudit saveRegionAudit createRole updateRole deleteRole
 		createKey listKeys revokeKey createConsoleLink allowMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup
-		listBackups previewRecovery recoverOrganization
+		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
+		listArchiveParts deleteArchiveParts importArchive
 		getRegionSnapshot`,
 	api.Owner: `createOrganizationKey listOrganizationKeys revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
@@ -27,7 +28,7 @@ var least = map[api.Authority]string{
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
 		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
-		listLinks listUserLinks deleteLinks deleteLink getSnapshot`,
+		listLinks listUserLinks deleteLinks deleteLink getSnapshot getMove consentToMove cancelMove`,
 	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
 		createTeam deleteTeam`,

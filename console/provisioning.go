@@ -68,13 +68,8 @@ func (s *Service) provisioned(ctx context.Context, at api.At) (*state.Organizati
 }
 
 func planExists(settings *directory.Settings, plan string) error {
-	if plan == "" {
+	if settings.HasPlan(plan) {
 		return nil
-	}
-	for _, known := range settings.Plans {
-		if known.Name == plan {
-			return nil
-		}
 	}
 	return directory.Errorf(directory.KindInvalid, "plan", "the region's settings have no plan %q", directory.Cut(plan, 100))
 }

@@ -13,6 +13,7 @@ import (
 	"domicile/console/backup"
 	"domicile/console/events"
 	"domicile/console/ledger"
+	"domicile/console/move"
 	"domicile/console/recovery"
 	"domicile/console/webhook"
 	"domicile/fsm/command"
@@ -88,7 +89,9 @@ func New(deps Deps) (*Service, error) {
 		}),
 		operations: make(map[string]api.Bound),
 	}
-	for _, operation := range slices.Concat(s.Operations(), recovery.New(books, deps.Backups, deps.Try, deps.Now).Operations(), deps.Others) {
+	recoveries := &recovery.Service{Ledger: books, Backups: deps.Backups, Take: s.Backup, Try: deps.Try, Now: deps.Now}
+	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Try: deps.Try, Now: deps.Now}
+	for _, operation := range slices.Concat(s.Operations(), recoveries.Operations(), moves.Operations(), deps.Others) {
 		s.operations[operation.ID] = operation
 	}
 	return s, nil

@@ -24,9 +24,10 @@ type applying struct {
 	actor          string
 	request        string // of the identity provider's, if it is one
 
-	subject subject             // for the sync log
-	logged  uint32              // rows of the sync log so far
-	told    *directory.AuditRow // what the audit log tells of it; nil: nothing
+	subject   subject             // for the sync log
+	logged    uint32              // rows of the sync log so far
+	told      *directory.AuditRow // what the audit log tells of it; nil: nothing
+	ofCluster bool                // and the region's too, with the cluster that it names
 
 	cause directory.Taking   // why people lose something, where the rule knows more than its kind
 	lost  []directory.Number // who lost a place in a group, or the account
@@ -126,6 +127,11 @@ var table = map[command.Kind]applyFunc{
 	command.KindRemoveNode:              on(removeNode),
 	command.KindAllowNode:               on(allowNode),
 	command.KindEndQuiet:                on(endQuiet),
+	command.KindStepMove:                in(stepMove),
+	command.KindNoteArchive:             in(noteArchive),
+	command.KindStagePart:               on(stagePart),
+	command.KindDropParts:               on(dropParts),
+	command.KindArrive:                  on(arrive),
 }
 
 // on makes an applyFunc of a function over one concrete payload.
@@ -179,6 +185,9 @@ func (tx *applying) apply(c *command.Command) (command.Result, *directory.Error)
 	apply, ok := table[c.Payload.Kind()]
 	if !ok {
 		panic(fmt.Sprintf("no apply function for %s", c.Payload.Kind()))
+	}
+	if refusal := tx.moving(c.Payload.Kind()); refusal != nil {
+		return command.Result{}, refusal
 	}
 	result, refusal := apply(tx, c.Payload)
 	if refusal == nil && result.Changed {

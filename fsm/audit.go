@@ -40,8 +40,8 @@ func (tx *applying) audit() {
 	if refusal == nil {
 		o.AppendAudit(row.Fit())
 	}
-	if tx.state.Level() >= command.SixthLevel && (refusal != nil || row.Event == eventCreated) {
-		if row.Organization = tx.organizationID; row.Organization != "" {
+	if tx.state.Level() >= command.SixthLevel && (refusal != nil || row.Event == eventCreated || tx.ofCluster) {
+		if row.Organization = tx.organizationID; row.Organization != "" && !tx.ofCluster {
 			row.Detail, row.Changes = "", nil
 		}
 		tx.state.AppendRegionAudit(row.Fit())

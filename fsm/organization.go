@@ -10,8 +10,8 @@ import (
 )
 
 func createOrganization(tx *applying, p *command.CreateOrganization) (command.Result, *directory.Error) {
-	if _, taken := tx.state.Organization(tx.organizationID); taken {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "organization %s exists", tx.organizationID)
+	if refusal := tx.absent(); refusal != nil {
+		return command.Result{}, refusal
 	}
 	if refusal := namesFree(tx, &p.OrganizationFields); refusal != nil {
 		return command.Result{}, refusal
@@ -71,6 +71,9 @@ func updateOrganization(tx *applying, o *state.Organization, p *command.UpdateOr
 }
 
 func deleteOrganization(tx *applying, o *state.Organization, _ *command.DeleteOrganization) (command.Result, *directory.Error) {
+	if tx.state.Level() >= command.SeventhLevel {
+		tx.state.PutTombstone(o)
+	}
 	tx.state.DeleteOrganization(o)
 	tx.tellByHand(directory.AuditOrganizationDeleted, o.Record().Slug, "")
 	return tx.changed(o.Record().Created), nil

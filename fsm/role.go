@@ -37,7 +37,7 @@ func deleteRole(tx *applying, p *command.DeleteRole) (command.Result, *directory
 		return command.Result{}, missing("role", p.ID)
 	}
 	for o := range tx.state.Organizations() {
-		if usesRole(o, p.ID) {
+		if slices.Contains(usedRoles(o), p.ID) {
 			return command.Result{}, directory.Errorf(directory.KindConflict, "", "role %q is in use in organization %s", p.ID, o.Record().Slug)
 		}
 	}
@@ -46,24 +46,23 @@ func deleteRole(tx *applying, p *command.DeleteRole) (command.Result, *directory
 	return tx.changed(role.Created), nil
 }
 
-// usesRole reports whether somebody has a role, or would get it by a group in either mode.
-func usesRole(o *state.Organization, id directory.RoleID) bool {
+// usedRoles lists the roles that somebody has, or would get by a group in either mode.
+func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 	settings := o.Rules().Settings()
-	leads := func(m directory.GroupRole) bool { return m.Role == id }
-	if slices.ContainsFunc(settings.Auto.Roles, leads) || slices.ContainsFunc(settings.Manual.Roles, leads) {
-		return true
+	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
+		roles = append(roles, mapping.Role)
 	}
 	for grant := range o.AllGrants() {
-		if grant.Team == "" && grant.Role == id {
-			return true
+		if grant.Team == "" && !slices.Contains(roles, grant.Role) {
+			roles = append(roles, grant.Role)
 		}
 	}
-	return false
+	return roles
 }
 
 // roleKnown refuses a role that there is not.
 func (tx *applying) roleKnown(field string, id directory.RoleID) *directory.Error {
-	if _, ok := tx.state.Role(id); !ok && id.Rank() == 0 {
+	if !tx.state.HasRole(id) {
 		return directory.Errorf(directory.KindInvalid, field, "there is no role %q", id)
 	}
 	return nil

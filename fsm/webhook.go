@@ -64,6 +64,10 @@ func ackWebhook(tx *applying, p *command.AckWebhook) (command.Result, *directory
 	if !ok || old.Cursor != p.Before {
 		return command.Result{}, nil
 	}
+	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && p.Cursor == move.Event().EventPosition {
+		state.Webhooks.Delete(tx.state, old) // it stayed for this event
+		return tx.changed(old.Created), nil
+	}
 	next := *old
 	next.WebhookProgress = old.After(p.Cursor, p.Failing, p.Tries)
 	next.Resume = p.Resume

@@ -38,6 +38,8 @@ func apiClass(r *openapi.Route) *class {
 	switch {
 	case slices.Contains(feeds, r.ID):
 		return classEvents
+	case r.ID == api.Do.CreateArchive.ID:
+		return classArchive
 	case r.Out == reflect.TypeFor[api.Download]():
 		return classBackup
 	case r.Large:
@@ -53,6 +55,9 @@ func (a *server) answer(r *openapi.Route) openapi.Handler {
 			operation, err := a.Console.Bound(r.Row, at)
 			if err != nil {
 				return nil, err
+			}
+			if move, left := a.Console.Left(ctx, at.Organization); left && !r.AfterMove {
+				return nil, move.Refusal() // before the body is read
 			}
 			return operation.Run(ctx, at, read)
 		})

@@ -99,6 +99,9 @@ func (a *server) openConsole(c *gin.Context) error {
 // visit finds out who looks at a page, and whose it is. Somebody who has to sign in first has been answered.
 func (a *server) visit(c *gin.Context, page *pages.Page) (v *pages.Visit, answered bool, err error) {
 	slug := c.Param("organization")
+	if move, left := a.Console.Left(c.Request.Context(), slug); left {
+		return nil, true, a.showMoved(c, move)
+	}
 	caller, err := a.callerOf(c, func(visitor api.Caller) bool {
 		_, err := a.ownerOf(c, visitor, slug)
 		return err == nil

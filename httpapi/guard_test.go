@@ -55,7 +55,7 @@ func (o *office) estate(slug string) *estate {
 		"link":       e.make("/setup-links", `{"steps":["domains"]}`),
 		"key":        e.make("/keys", `{"name":"x","rights":["people:read"]}`),
 		"webhook":    e.make("/webhooks", `{"name":"x","url":"https://x.example/"}`),
-		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
+		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1", "organization": "none",
 	}
 	o.must(http.StatusOK, ask{method: "POST", path: e.path + "/connection-requests/" + e.names["request"] + "/submit", body: `{}`})
 	o.must(http.StatusCreated, ask{method: "PUT", path: e.path + "/schemas/" + e.names["urn"], body: `{"resource":"User","id":"` + e.names["urn"] +

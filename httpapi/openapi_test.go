@@ -50,7 +50,7 @@ func TestOpenAPI_isTheRoutes(t *testing.T) {
 		if strings.HasPrefix(path, apiRoot) {
 			registered[r.method+" "+path] = true
 		}
-		if slices.Contains([]*class{classAdmin, classAdminLarge, classAPI, classBackup, classEvents}, r.class) != strings.HasPrefix(path, apiRoot) {
+		if slices.Contains([]*class{classAdmin, classAdminLarge, classAPI, classBackup, classArchive, classEvents}, r.class) != strings.HasPrefix(path, apiRoot) {
 			t.Errorf("%s %s is of class %s", r.method, path, r.class.name)
 		}
 		if r.doc != nil && r.doc.Public() != (r.class == classAPI) {
@@ -187,7 +187,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		t.Errorf("%s: %d path parameters, want %d", id, given, wanted)
 	}
 	_, hasBody := op["requestBody"]
-	order := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation",
+	order := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze",
 		"/allow", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // is told, with nothing to say
 	})

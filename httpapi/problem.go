@@ -53,6 +53,7 @@ var verdicts = map[directory.Kind]verdict{
 	directory.KindExpired:         {http.StatusServiceUnavailable, "Briefly unavailable"},
 	directory.KindReplayed:        {http.StatusConflict, "Used before"},
 	directory.KindGone:            {http.StatusGone, "Not kept any more"},
+	directory.KindMoved:           {http.StatusMisdirectedRequest, "Moved"},
 }
 
 // refusalOf translates any error once, for all protocols. What is not ours is a fault, whose text is never shown.

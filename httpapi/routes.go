@@ -40,6 +40,7 @@ var (
 	// What lists thousands of ids, or carries a document of its own.
 	classAdminLarge = &class{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: 20 * time.Second}
 	classBackup     = &class{name: "backup", protocol: protocolProblem, maxBody: 0}
+	classArchive    = &class{name: "backup", protocol: protocolProblem, maxBody: 1 << 20}
 	classEvents     = &class{name: "events", protocol: protocolProblem, maxBody: 0}
 	classAPI        = &class{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
 	classSignIn     = &class{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
@@ -108,7 +109,7 @@ func (a *server) scimRoutes() []route {
 
 // signInRoutes are those of people.
 func (a *server) signInRoutes() []route {
-	start := func(next handler) handler { return a.throttled(limit.Start, next) }
+	start := func(next handler) handler { return a.throttled(limit.Start, a.unlessMoved(next)) }
 	begin := func(next handler) handler { return start(a.atHome(next)) }
 	few := func(next handler) handler { return a.throttled(limit.Code, next) }
 	finish := a.throttled(limit.Callback, a.finishSignIn)
@@ -146,7 +147,7 @@ func (a *server) localRoutes() []route {
 	few := func(next handler) handler { return a.throttled(limit.Code, next) }
 	setup, takeBack := local.SetupPath+":token", local.TakeBackPath+":token"
 	routes := []route{
-		{http.MethodPost, entranceInvited.path + "/mail", classSignIn, few(a.signInWithMail), nil},
+		{http.MethodPost, entranceInvited.path + "/mail", classSignIn, few(a.unlessMoved(a.signInWithMail)), nil},
 		{http.MethodPost, entranceEmergency.path + "/recovery", classSignIn, few(a.signInWithRecovery), nil},
 
 		{http.MethodGet, setup, classSignIn, few(a.setUp), nil},
@@ -166,7 +167,7 @@ func (a *server) localRoutes() []route {
 	}
 	for _, e := range []*entrance{entranceInvited, entranceEmergency} {
 		routes = append(routes,
-			route{http.MethodGet, e.path, classSignIn, a.throttled(limit.Start, a.atHome(a.enterLocal(e))), nil},
+			route{http.MethodGet, e.path, classSignIn, a.throttled(limit.Start, a.unlessMoved(a.atHome(a.enterLocal(e)))), nil},
 			route{http.MethodPost, e.path + "/passkey", classSignIn, few(a.signInWithPasskey(e)), nil},
 			route{http.MethodGet, e.code(), classSignIn, a.enterCode(e), nil},
 			route{http.MethodPost, e.code(), classSignIn, few(a.signInWithCode(e)), nil})

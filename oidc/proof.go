@@ -76,10 +76,7 @@ func (s *Service) Refuses(ctx context.Context, connection *directory.Connection)
 
 // SecretPlace is where a connection's client secret is sealed.
 func SecretPlace(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Place {
-	return seal.Place{
-		Region: identity.Region, Cluster: identity.Cluster, Organization: string(organization),
-		Row: string(connection), Field: "client_secret",
-	}
+	return connection.SecretRow().In(identity.Region, identity.Cluster, organization)
 }
 
 // maxProofOrders bounds the connections of which is known which proof comes first.

@@ -81,6 +81,9 @@ func (e *Engine) lookUp(ctx context.Context, org directory.OrganizationID, hash 
 	if err != nil {
 		return Actor{}, err
 	}
+	if move := view.Move(org); move.State == directory.MoveLeft {
+		return Actor{}, e.moved(move)
+	}
 	token, ok := view.TokenByHash(hash)
 	if !ok || token.Organization != org || !token.Opens(e.now()) {
 		return Actor{}, unauthenticated("")
@@ -122,6 +125,20 @@ func served(o *directory.Organization, settings *directory.Settings) error {
 			"nothing is lost, what was provisioned stays as it is, come back later"}
 	}
 	return nil
+}
+
+// movedSeconds is when identity providers are asked to come back while a load balancer learns of a move.
+const movedSeconds = 30
+
+// moved refuses the requests of an organization that has left. It is no redirect, which would take token and data to another region, and no
+// 404 or 410, which providers take for a user who is gone.
+func (e *Engine) moved(move *directory.Move) error {
+	to := &move.Other.Region
+	if to.URL == e.Region.URL {
+		return &Fault{Status: statusUnavailable, RetryAfter: movedSeconds, Detail: "this organization has moved to another cluster at the same address; " +
+			"nothing is lost, try again, and if this stays, tell the service's operator"}
+	}
+	return &Fault{Status: statusMisdirected, Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", to.Name, to.SCIMBase(move.Organization))}
 }
 
 func inQuotes(name string) string { return `"` + name + `"` }

@@ -29,6 +29,7 @@ const (
 	statusConflict           = 409
 	statusPreconditionFailed = 412
 	statusTooLarge           = 413
+	statusMisdirected        = 421
 	statusTooMany            = 429
 	statusInternal           = 500
 	statusNotImplemented     = 501
@@ -80,6 +81,7 @@ var shapes = map[directory.Kind]shape{
 	directory.KindTooLarge:        {statusTooLarge, ""},
 	directory.KindUnavailable:     {statusUnavailable, ""},
 	directory.KindExpired:         {statusUnavailable, ""},
+	directory.KindMoved:           {statusUnavailable, ""}, // during the request; the next one is told where to
 }
 
 const (

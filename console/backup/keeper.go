@@ -2,9 +2,7 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -24,10 +22,9 @@ type Config struct {
 	*Store
 	Every     time.Duration
 	Retention Retention
-	// Take writes a backup. A Close without an error says that it is good.
-	Take   func(ctx context.Context, to io.WriteCloser) error
-	Now    func() time.Time
-	Logger *slog.Logger
+	Take      Take
+	Now       func() time.Time
+	Logger    *slog.Logger
 }
 
 // New makes a keeper; nothing happens before Run.
@@ -36,11 +33,8 @@ func New(c Config) *Keeper { return &Keeper{Config: c, busy: make(chan struct{},
 // patience is how long a place may take for all that a run does there. One hangs for ever where a mounted disk has lost its server.
 const patience = time.Hour
 
-// Run takes a backup if one is due.
+// Run takes a backup if one is due, or the newest has vanished.
 func (k *Keeper) Run(ctx context.Context) error {
-	if k.fresh() {
-		return nil
-	}
 	select {
 	case k.busy <- struct{}{}:
 	default:
@@ -73,59 +67,25 @@ func (k *Keeper) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(files) > 0 && files[0].At.Unix() > k.proven.Load() { // by another node, that led before
+	if !has(files, time.Unix(k.proven.Load(), 0)) {
+		k.proven.Store(0)
+	}
+	if !k.fresh() && len(files) > 0 && files[0].At.Unix() > k.proven.Load() { // by another node, that led before
 		if err := k.prove(ctx, files[0]); err != nil {
 			k.Logger.LogAttrs(ctx, slog.LevelWarn, "the newest backup is no good", slog.String("file", files[0].Name), slog.Any("error", err))
+		} else {
+			k.proven.Store(files[0].At.Unix())
 		}
-		if k.fresh() {
-			return nil
-		}
 	}
-	if err := k.take(ctx); err != nil {
-		return err
+	if k.fresh() {
+		return nil
 	}
-	return k.tidy(ctx)
-}
-
-// take makes a backup and proves it. One that is no good does not stay.
-func (k *Keeper) take(ctx context.Context) error {
-	now := k.Now()
-	made := Backup{nameOf(k.Identity.Region, now), now}
-	to, err := k.Place.Create(ctx, made.Name)
-	if err == nil {
-		defer to.Abort()
-		err = k.Take(ctx, proving{to, func() error { return k.prove(ctx, made) }, func() error { return k.Place.Delete(ctx, made.Name) }})
-	}
+	made, err := k.Add(ctx, k.Now(), k.Take)
 	if err != nil {
-		return fmt.Errorf("back up to %s: %w", k.Place, err)
-	}
-	return nil
-}
-
-// proving is a backup that is good once it was read again.
-type proving struct {
-	File
-	prove, drop func() error
-}
-
-// Close implements io.Closer.
-func (p proving) Close() error {
-	if err := p.File.Close(); err != nil {
 		return err
 	}
-	if err := p.prove(); err != nil {
-		return errors.Join(err, p.drop())
-	}
-	return nil
-}
-
-// prove reads a backup to its end, where alone it is known to be whole.
-func (k *Keeper) prove(ctx context.Context, b Backup) error {
-	if err := k.Read(ctx, b.Name, func(io.Reader) error { return nil }); err != nil {
-		return fmt.Errorf("read it again: %w", err)
-	}
-	k.proven.Store(b.At.Unix())
-	return nil
+	k.proven.Store(made.At.Unix())
+	return k.tidy(ctx)
 }
 
 // tidy deletes what is too old, and what was never finished. It runs only after a new backup was proven.

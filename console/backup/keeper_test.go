@@ -107,6 +107,18 @@ func TestKeeper(t *testing.T) {
 	}
 }
 
+func TestKeeper_lostFile(t *testing.T) {
+	w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	w.run(t)
+	if err := w.Place.Delete(t.Context(), w.files(t)[0]); err != nil {
+		t.Fatal(err)
+	}
+	w.now = w.now.Add(time.Minute)
+	if w.run(t); len(w.files(t)) != 1 {
+		t.Errorf("a minute after the backup was lost there are %q", w.files(t))
+	}
+}
+
 // TestKeeper_broken: what is no good never counts as a backup, and takes no good one away.
 func TestKeeper_broken(t *testing.T) {
 	place := Directory{Path: t.TempDir(), AnyDisk: true}

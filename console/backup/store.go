@@ -2,8 +2,11 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"time"
 
 	"domicile/internal/seal"
 )
@@ -41,4 +44,61 @@ func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) erro
 	}
 	_, err = io.Copy(io.Discard, ledger)
 	return err
+}
+
+// Take writes a backup. A Close without an error says that it is good.
+type Take func(ctx context.Context, to io.WriteCloser) error
+
+// Add makes a backup and proves it. One that is no good does not stay.
+func (s *Store) Add(ctx context.Context, now time.Time, take Take) (Backup, error) {
+	if err := claim(ctx, s.Place, s.Identity); err != nil {
+		return Backup{}, err
+	}
+	files, err := s.List(ctx)
+	if err != nil {
+		return Backup{}, err
+	}
+	for has(files, now) { // it would have the same name
+		now = now.Add(time.Second)
+	}
+	made := Backup{nameOf(s.Identity.Region, now), now}
+	to, err := s.Place.Create(ctx, made.Name)
+	if err == nil {
+		defer to.Abort()
+		err = take(ctx, proving{to, func() error { return s.prove(ctx, made) }, func() error { return s.Place.Delete(ctx, made.Name) }})
+	}
+	if err != nil {
+		return Backup{}, fmt.Errorf("back up to %s: %w", s.Place, err)
+	}
+	return made, nil
+}
+
+// has reports whether one of the backups was taken in the same second.
+func has(files []Backup, at time.Time) bool {
+	return slices.ContainsFunc(files, func(b Backup) bool { return b.At.Unix() == at.Unix() })
+}
+
+// proving is a backup that is good once it was read again.
+type proving struct {
+	File
+	prove, drop func() error
+}
+
+// Close implements io.Closer.
+func (p proving) Close() error {
+	if err := p.File.Close(); err != nil {
+		return err
+	}
+	if err := p.prove(); err != nil {
+		return errors.Join(err, p.drop())
+	}
+	return nil
+}
+
+// prove reads a backup to its end, where alone it is known to be whole.
+func (s *Store) prove(ctx context.Context, b Backup) error {
+	if err := s.Read(ctx, b.Name, func(io.Reader) error { return nil }); err != nil {
+		return fmt.Errorf("read it again: %w", err)
+	}
+	return nil
 }

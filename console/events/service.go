@@ -218,6 +218,10 @@ func feedOf(view *state.View, at api.At) (rows, error) {
 }
 
 func pageOf(view *state.View, at api.At, after directory.EventPosition, want Want) (page Page, err error) {
+	if move := view.Move(directory.OrganizationID(at.Organization)); move.State == directory.MoveLeft && after.Seq < move.Version {
+		last := move.Event()
+		return Page{Events: slices.Collect(unfold(view, slices.Values([]*directory.EventRow{last}), after)), Next: last.EventPosition, Seq: view.Seq()}, nil
+	}
 	feed, err := feedOf(view, at)
 	if err != nil {
 		return page, err

@@ -63,6 +63,8 @@ func show(o *state.Organization, row *directory.EventRow) api.Event {
 		event.Session, event.User = &api.EventSession{ID: id}, &api.EventUser{ID: row.Name}
 	case directory.ConnectionCreated, directory.ConnectionUpdated, directory.ConnectionDeleted:
 		event.Connection = &api.EventConnection{ID: id, Issuer: row.Name, Enabled: !row.Suspended}
+	case directory.OrganizationMoved:
+		event.MovedTo = row.Name
 	case directory.OrganizationCreated, directory.OrganizationUpdated, directory.OrganizationDeleted:
 		event.Name, event.Suspended = row.Name, row.Suspended
 	}

@@ -34,6 +34,7 @@ var kindNames = [...]string{
 	directory.MessageUserMoved:         "user_moved",
 	directory.MessageWebhook:           "webhook",
 	directory.MessageSuspended:         "suspended",
+	directory.MessageMove:              "move",
 }
 
 // kindDomainLost is of those about domains the one that alerts look for.

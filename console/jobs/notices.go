@@ -32,6 +32,7 @@ var (
 	directorySync = place{"/console/{slug}/directory-sync", "Open directory sync"}
 	loss          = place{"/console/{slug}/restore/{subject}", "View lost access"}
 	webhooks      = place{"/console/{slug}/webhooks/{subject}", "View responses"}
+	move          = place{"/console/{slug}/move", "Review the move"}
 	reviews       = place{"/region/reviews", "Open the reviews"}
 	emergency     = place{"/login/emergency", "Sign in with emergency access"}
 )
@@ -178,6 +179,11 @@ var notices = [...]notice{
 		subject:  "{organization} is suspended",
 		happened: "The operator of the service has suspended your organization. Everybody was signed out. Owners can still sign in to the console.",
 		advice:   "Contact the operator of the service.",
+	}, {
+		kind: directory.MessageMove, to: owner, page: move,
+		subject:  "Your consent is needed to move {organization}",
+		happened: "The operator of the service wants to move {organization} to {subject}.",
+		advice:   "Review what the move means for you. No data moves before an owner consents.",
 	}, {
 		kind: directory.MessageBreakGlass, to: keepers, page: people,
 		subject:  "Emergency access to {organization} was used",

@@ -32,11 +32,26 @@ func (l Ledger) Organization(ctx context.Context, at api.At) (*state.Organizatio
 
 // Find finds the organization that an operation is about.
 func Find(view *state.View, at api.At) (*state.Organization, error) {
-	o, ok := view.Organization(directory.OrganizationID(at.Organization))
-	if !ok {
-		return nil, NoOrganization(directory.OrganizationID(at.Organization))
+	id := directory.OrganizationID(at.Organization)
+	if o, ok := view.Organization(id); ok {
+		return o, nil
 	}
-	return o, nil
+	if moved := view.Move(id).Refusal(); moved != nil {
+		return nil, moved
+	}
+	return nil, NoOrganization(id)
+}
+
+// Left finds an organization that has left, as far as this node knows: see state.View.Left.
+func (l Ledger) Left(ctx context.Context, name string) (*directory.Move, bool) {
+	if name == "" {
+		return nil, false
+	}
+	view, err := l.Viewer.View(ctx, state.Local())
+	if err != nil {
+		return nil, false // what the request does next fails in the same way
+	}
+	return view.Left(name)
 }
 
 // Propose puts a change through the log; a refusal of the ledger is an error.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -15,42 +16,7 @@ import (
 type side struct {
 	*state.Organization
 	region *state.View
-	made   bool // by this request, because it had been deleted
 }
-
-// remade reports whether the organization had been deleted and is just coming back whole. After a while, who and what is missing was taken away.
-func remade(then, now side) bool {
-	return now.Record().Created > then.region.At() && now.region.At() < now.Record().Created+remaking
-}
-
-const remaking = 60 * 60 * 1_000_000
-
-// remake makes an organization that was deleted, with all that its record had. Slug and domains that others have by now stay theirs.
-func remake(then side, now *state.View) *command.CreateOrganization {
-	fields := then.Record().OrganizationFields
-	if _, taken := now.OrganizationBySlug(fields.Slug); taken {
-		fields.Slug = directory.Cut(fields.Slug, maxSlug-len(restoredSlug)) + restoredSlug
-	}
-	fields.Domains = slices.DeleteFunc(slices.Clone(fields.Domains), func(domain string) bool {
-		_, taken := now.OrganizationByDomain(domain)
-		return taken
-	})
-	return &command.CreateOrganization{OrganizationFields: command.OrganizationFields(fields)}
-}
-
-// lacks says what an organization that was made again did not get back, and what nobody can know.
-func (now side) lacks(then side) string {
-	const unknown = "repeat what was revoked, deactivated or removed after this backup and before the organization was deleted"
-	if now.Record().Slug != then.Record().Slug || len(now.Record().Domains) < len(then.Record().Domains) {
-		return "others have its slug or some of its domains by now; " + unknown
-	}
-	return unknown
-}
-
-const (
-	maxSlug      = 63
-	restoredSlug = "-restored"
-)
 
 // step is one thing that comes back, changes back, or goes.
 type step struct {
@@ -71,7 +37,6 @@ var parts = []part{
 	{"credentials", credentials},
 	{"schemas", schemas},
 	{"people", people},
-	{"groups", groups},
 	{"teams", teams},
 	{"rules", rules},
 	{"roles", grants},
@@ -169,9 +134,6 @@ func people(then, now side) (steps []step) {
 		switch {
 		case !there:
 			if _, kept := now.DeletedUser(old.ID); !kept {
-				if remade(then, now) && !now.region.Erased(old.ID) {
-					steps = append(steps, one(returns, old.ID, old.UserName, always(again(then, old))))
-				}
 				continue
 			}
 			back := one(returns, old.ID, old.UserName, always(&command.RestoreUser{ID: old.ID}))
@@ -186,7 +148,7 @@ func people(then, now side) (steps []step) {
 			steps = append(steps, one(changes, old.ID, old.UserName, always(&command.MoveUser{
 				ID: old.ID, ExpectVersion: present.Version, UserFields: fieldsOf(old, present.Active),
 			})).keep("this user has another address now"))
-		case old.Attributes.Text() != present.Attributes.Text():
+		case documentOf(old, present.Active) != present.Attributes.Text():
 			steps = append(steps, one(changes, old.ID, old.UserName, replace(old, present.Active)))
 		}
 	}
@@ -203,15 +165,6 @@ func people(then, now side) (steps []step) {
 	return steps
 }
 
-// again makes somebody of an organization that was deleted. An invitation ends when it would have.
-func again(then side, old *directory.User) *command.CreateUser {
-	p := &command.CreateUser{ID: old.ID, Source: old.Source, UserFields: fieldsOf(old, old.Active)}
-	if invitation, open := then.Invitation(old.ID); open {
-		p.Expires = invitation.Expires
-	}
-	return p
-}
-
 // replace gives somebody what they had then.
 func replace(old *directory.User, active bool) func(side) command.Payload {
 	return func(now side) command.Payload {
@@ -226,47 +179,14 @@ func replace(old *directory.User, active bool) func(side) command.Payload {
 func fieldsOf(old *directory.User, active bool) command.UserFields {
 	return command.UserFields{
 		Active: active, UserName: old.UserName, UserNameKey: old.UserNameKey, ExternalID: old.ExternalID, DisplayName: old.DisplayName,
-		Emails: old.Emails, Attributes: old.Attributes.Text(),
+		Emails: old.Emails, Attributes: documentOf(old, active),
 	}
 }
 
-// groups come back with an organization that was deleted, empty at first, because they may be in each other. Otherwise they are the identity
-// provider's to delete.
-func groups(then, now side) (steps []step) {
-	if !remade(then, now) {
-		return nil
-	}
-	for old := range then.AllGroups() {
-		if _, there := now.Group(old.ID); !there {
-			steps = append(steps, one(returns, old.ID, old.DisplayName, always(&command.CreateGroup{ID: old.ID, Source: old.Source, GroupFields: command.GroupFields{
-				DisplayName: old.DisplayName, DisplayNameKey: old.DisplayNameKey, ExternalID: old.ExternalID, Attributes: old.Attributes,
-			}})))
-		}
-	}
-	for old := range then.AllGroups() {
-		var missing []directory.ResourceID
-		present, there := now.Group(old.ID)
-		for member := range then.MembersOf(old.Number) {
-			id, _ := then.IDByNumber(member)
-			if number, is := now.Number(id); !there || !is || !now.IsMember(present.Number, number) {
-				missing = append(missing, id)
-			}
-		}
-		for some := range slices.Chunk(missing, membersAtOnce) {
-			steps = append(steps, one(returns, old.ID, fmt.Sprintf("%s: members (%d)", old.DisplayName, len(some)), func(now side) command.Payload {
-				here := slices.DeleteFunc(slices.Clone(some), func(id directory.ResourceID) bool { _, is := now.Number(id); return !is })
-				if len(here) == 0 {
-					return nil
-				}
-				return &command.UpdateGroup{ID: old.ID, Mode: command.MembersDelta, Add: here}
-			}))
-		}
-	}
-	return steps
+// documentOf returns a user's document, which says itself whether they are active: before all extensions, in the canonical order.
+func documentOf(user *directory.User, active bool) string {
+	return strings.Replace(user.Attributes.Text(), fmt.Sprintf(`"active":%t`, user.Active), fmt.Sprintf(`"active":%t`, active), 1)
 }
-
-// membersAtOnce keeps a command small.
-const membersAtOnce = 1000
 
 // teams brings back those that were made by hand. The others follow their groups.
 func teams(then, now side) (steps []step) {
@@ -304,22 +224,25 @@ func rules(then, now side) []step {
 		return nil
 	}
 	return []step{one(changes, "rules", "what groups lead to", func(now side) command.Payload {
-		next := *old // what leads to a role or team that is not there any more is left out, so that the rest counts
-		for _, in := range []*directory.AccessRules{&next.Auto, &next.Manual} {
-			in.Roles = slices.DeleteFunc(slices.Clone(in.Roles), func(m directory.GroupRole) bool {
-				_, there := now.region.Role(m.Role)
-				return !there && m.Role.Rank() == 0
-			})
-		}
-		next.Manual.Teams = slices.DeleteFunc(slices.Clone(next.Manual.Teams), func(m directory.GroupTeam) bool {
-			_, there := now.KeptTeam(m.Team)
-			return !there
-		})
+		next := usable(old, now)
 		if next.Same(now.Rules().Settings()) {
 			return nil
 		}
 		return &command.PutAccess{ExpectVersion: now.Rules().Settings().Version, Settings: next}
 	})}
+}
+
+// usable returns rules without what leads to a role or team that is not there any more, so that the rest counts.
+func usable(old *directory.AccessSettings, now side) directory.AccessSettings {
+	next := *old
+	for _, in := range []*directory.AccessRules{&next.Auto, &next.Manual} {
+		in.Roles = slices.DeleteFunc(slices.Clone(in.Roles), func(m directory.GroupRole) bool { return !now.region.HasRole(m.Role) })
+	}
+	next.Manual.Teams = slices.DeleteFunc(slices.Clone(next.Manual.Teams), func(m directory.GroupTeam) bool {
+		_, there := now.KeptTeam(m.Team)
+		return !there
+	})
+	return next
 }
 
 // grants brings back the places in teams and the roles that people had by hand, a step for each person. What has ended stays so.
@@ -482,11 +405,7 @@ func webhooks(then, now side) (steps []step) {
 func credentials(then, now side) (steps []step) {
 	id := now.Record().ID
 	back := func(id, name string, p command.Payload) {
-		s := one(returns, id, name, always(p))
-		if !now.made {
-			s = s.keep("this was revoked or replaced")
-		}
-		steps = append(steps, s)
+		steps = append(steps, one(returns, id, name, always(p)).keep("this was revoked or replaced"))
 	}
 	for old := range then.SCIMClients() {
 		if _, there := now.SCIMClient(old.ID); !there {

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -38,8 +39,11 @@ func newWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := &backup.Store{Place: w.place, Identity: seal.Identity{Region: view.Identity().Region}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
-	w.Service = New(ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, store, fsm.DryRun, time.Now)
+	store := &backup.Store{Place: w.place, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
+	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, Backups: store, Try: fsm.DryRun, Now: time.Now}
+	w.Take = func(_ context.Context, to io.WriteCloser) error {
+		return errors.Join(w.view().Snapshot(to), to.Close())
+	}
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
 		person("ann", directory.SourceInvited), person("bob", directory.SourceSCIM), person("cat", directory.SourceInvited),
@@ -64,7 +68,7 @@ func newWorld(t *testing.T) *world {
 func person(id directory.ResourceID, source directory.Source) *command.CreateUser {
 	name := string(id) + "@acme.example"
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
-		Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: fmt.Sprintf(`{"userName":%q}`, name),
+		Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: fmt.Sprintf(`{"userName":%q,"active":true}`, name),
 	}}
 }
 
@@ -147,6 +151,9 @@ func (w *world) run(do func(context.Context, api.At, api.Recovery) (api.Recovere
 
 func (w *world) same(want []string) {
 	w.t.Helper()
+	if err := w.view().Check(); err != nil {
+		w.t.Error(err)
+	}
 	if got := w.has(); !slices.Equal(got, want) {
 		w.t.Errorf("the organization has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
@@ -191,10 +198,68 @@ func TestRecover_undone(t *testing.T) {
 	w := newWorld(t)
 	first := w.backup()
 	w.ruin()
-	ruined, second := w.has(), w.backup()
-	w.run(w.recover, api.Recovery{Backup: first})
-	w.run(w.recover, api.Recovery{Backup: second, Exactly: true})
+	ruined := w.has()
+	done := w.run(w.recover, api.Recovery{Backup: first})
+	restored := w.has()
+	undone := w.run(w.recover, api.Recovery{Backup: done.Undo, Exactly: true})
 	w.same(ruined)
+	w.run(w.recover, api.Recovery{Backup: undone.Undo, Exactly: true})
+	w.same(restored)
+}
+
+func TestRecover_needsItsUndo(t *testing.T) {
+	w := newWorld(t)
+	name := w.backup()
+	w.ruin()
+	ruined := w.has()
+	w.Take = func(context.Context, io.WriteCloser) error { return errors.New("no space left") }
+	if _, err := w.recover(t.Context(), api.At{Organization: string(acme)}, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict {
+		t.Errorf("without room for a backup: %v", err)
+	}
+	w.same(ruined)
+	if done := w.run(w.recover, api.Recovery{Backup: name, WithoutUndo: true}); done.Done == 0 || done.Undo != "" {
+		t.Errorf("without undo: %+v", done)
+	}
+}
+
+// What was revoked between the backup and the deletion of the organization comes back only if it is chosen.
+func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
+	w := newWorld(t)
+	before, name := w.has(), w.backup()
+	ann, _ := w.organization().User("ann")
+	for _, p := range []command.Payload{
+		&command.ReplaceUser{ID: "ann", UserFields: fieldsOf(ann, false)}, &command.DeleteUser{ID: "bob"},
+		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
+	} {
+		w.Must(acme, p)
+	}
+	revoked := w.has()
+	w.Must(acme, &command.DeleteUser{ID: "cat"}) // by hand, so she comes back
+	w.Must(acme, &command.DeleteOrganization{})
+	w.run(w.recover, api.Recovery{Backup: name})
+	w.same(revoked)
+	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"ann", "bob", "token", "client"}})
+	w.same(before)
+}
+
+// A large organization takes several requests, and is not there before the last one.
+func TestRecover_deletedOrganizationInParts(t *testing.T) {
+	w := newWorld(t)
+	for i := range 3000 {
+		w.Must(acme, person(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
+	}
+	before, name, now := w.has(), w.backup(), time.Now()
+	w.Must(acme, &command.DeleteOrganization{})
+	w.Service.Now = func() time.Time { now = now.Add(patience / 3); return now }
+	requests := 1
+	for ; w.run(w.recover, api.Recovery{Backup: name}).Left > 0; requests++ {
+		if w.organization() != nil || requests > 50 {
+			t.Fatalf("after %d requests it is there in part, or gets no further", requests)
+		}
+	}
+	if w.same(before); requests == 1 {
+		t.Error("one request was enough")
+	}
 }
 
 // What the identity provider did stays, and so does what somebody else has by now.
@@ -300,7 +365,7 @@ func TestRecover_refuses(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	none := New(ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, nil, fsm.DryRun, time.Now)
+	none := new(Service)
 	if _, err := none.list(t.Context(), at, api.None{}); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("a region without backups: %v", err)
 	}

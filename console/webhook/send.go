@@ -137,7 +137,7 @@ func (s *Service) advance(ctx context.Context, w *directory.Webhook, ahead *pass
 	began := s.Now()
 	for i := range page.Events {
 		event := &page.Events[i]
-		if w.Wants(event.Type) || event.Type == typeSnapshot {
+		if w.Wants(event.Type) || event.Type == typeSnapshot || event.Kind == directory.OrganizationMoved && w.Organization != "" {
 			try := s.try(ctx, w, event, ahead)
 			if ctx.Err() != nil {
 				return s.stamp() // this node stops; its successor tries

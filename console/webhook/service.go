@@ -158,9 +158,7 @@ func (s *Service) mint(w *directory.Webhook) (seal.Secret, error) {
 }
 
 func (s *Service) place(w *directory.Webhook) seal.Place {
-	return seal.Place{
-		Region: s.Identity.Region, Cluster: s.Identity.Cluster, Organization: string(w.Organization), Row: string(w.ID), Field: "webhook_secret",
-	}
+	return w.ID.SecretRow().In(s.Identity.Region, s.Identity.Cluster, w.Organization)
 }
 
 // put writes a webhook over the version that it has, and lets it go on from another place if one is given.

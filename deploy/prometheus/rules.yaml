@@ -28,6 +28,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: Region {{ $labels.region }} was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end.
+      - alert: DomicileOrganizationFrozen
+        expr: max by (region) (domicile_cluster_frozen_organizations) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: An organization in region {{ $labels.region }} takes no writes or sign-ins, because its move was not finished.
       - alert: DomicileVoterMissing
         # At most seven nodes have votes; from the eighth on they stay learners.
         expr: max by (region) (domicile_cluster_voters) < clamp_max(count by (region) (up{job="domicile"}), 7)

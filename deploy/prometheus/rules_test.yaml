@@ -81,6 +81,18 @@ tests:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: full}
             exp_annotations: {summary: "full uses 960MiB of memory, over 80 % of what it may; beyond it the system ends the node."}
 
+  - name: a move that was interrupted
+    interval: 30s
+    input_series:
+      - {series: 'domicile_cluster_frozen_organizations{region="us", instance="us-1"}', values: "1x20"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: DomicileOrganizationFrozen}
+      - eval_time: 6m
+        alertname: DomicileOrganizationFrozen
+        exp_alerts:
+          - exp_labels: {severity: page, region: us}
+            exp_annotations: {summary: "An organization in region us takes no writes or sign-ins, because its move was not finished."}
+
   - name: a restored region that nobody has called the real one
     interval: 30s
     input_series:

@@ -1,8 +1,31 @@
 package command_test
 
-import "domicile/fsm/command"
+import (
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/seal"
+)
+
+var otherCluster = directory.Cluster{
+	Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login"},
+	ID:     "cluster-2", Key: "public",
+}
+
+// smallestArchive has three frames: the header, an organization with nothing but its names, and the end.
+const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" + "\x02\x1a\x0eorganization-1\x01\x04acme\x04Acme" + "\x0b\x01\x02"
 
 // seventhLevelSamples need level 7, but for the command that raises it.
 var seventhLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.SeventhLevel},
+	&command.StepMove{To: directory.MoveRequested, Destination: otherCluster},
+	&command.StepMove{ExpectVersion: 3, To: directory.MoveConsented},
+	&command.NoteArchive{For: otherCluster, Copy: true},
+	&command.StepMove{To: directory.MoveFrozen},
+	&command.StepMove{To: directory.MoveLeft, Slug: "acme-us"},
+	&command.DropParts{},
+	&command.StagePart{ID: directory.PartID{1, 2}, Content: smallestArchive},
+	&command.Arrive{
+		Why: directory.ArrivalMoved, From: otherCluster, Frozen: 1, Slug: "acme-eu", Parts: []directory.PartID{{1, 2}},
+		Secrets: []command.Resealed{{Old: seal.Sealed("old"), New: seal.Sealed("new")}},
+	},
 }

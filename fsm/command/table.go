@@ -119,6 +119,11 @@ var table = [...]row{
 	KindRemoveNode:              {"remove_node", wire.SixthLevel, always, made[RemoveNode]}, // its certificate opens nothing any more
 	KindAllowNode:               {"allow_node", wire.SixthLevel, never, made[AllowNode]},
 	KindEndQuiet:                {"end_quiet", wire.SixthLevel, never, made[EndQuiet]},
+	KindStepMove:                {"step_move", wire.SeventhLevel, always, made[StepMove]},
+	KindNoteArchive:             {"note_archive", wire.SeventhLevel, never, made[NoteArchive]},
+	KindStagePart:               {"stage_part", wire.SeventhLevel, never, made[StagePart]},
+	KindDropParts:               {"drop_parts", wire.SeventhLevel, never, made[DropParts]},
+	KindArrive:                  {"arrive", wire.SeventhLevel, always, made[Arrive]}, // keys that it left here before end
 }
 
 // Kinds lists every known kind.

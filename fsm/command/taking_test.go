@@ -23,6 +23,7 @@ var keeping = []command.Kind{
 	command.KindCreateKey, command.KindOpenKey, command.KindNoteBackup,
 	command.KindPutWebhook, command.KindDeleteWebhook, command.KindAckWebhook,
 	command.KindNoteNodes, command.KindAllowNode, command.KindEndQuiet,
+	command.KindNoteArchive, command.KindStagePart, command.KindDropParts,
 }
 
 func TestCommand_TakesAway(t *testing.T) {

@@ -23,8 +23,11 @@ type AuditRow struct {
 // AuditChange is a value before and after. Both are empty where they are a secret, or were those of somebody who was erased.
 type AuditChange struct{ Field, Old, New string }
 
-// AuditOrganizationDeleted is the event of the one row that stays of a deleted organization, for RegionAuditLife.
-const AuditOrganizationDeleted = "organization.deleted"
+// Events of the one row that stays of an organization that is gone, for RegionAuditLife.
+const (
+	AuditOrganizationMoved   = "organization.moved"
+	AuditOrganizationDeleted = "organization.deleted"
+)
 
 // Erased stands for the address of somebody who is gone for good.
 const Erased = "[erased]"

@@ -44,3 +44,13 @@ func (f *FormerGroup) Expired(now Time) bool { return !f.Stands && now >= f.Dele
 
 // MaxFormerGroups bounds the deleted groups that an organization remembers.
 const MaxFormerGroups = 10_000
+
+// Tombstone says who and what had access to an organization when it was deleted, so that an older backup brings back nothing that was revoked.
+// It has no personal data.
+type Tombstone struct {
+	Organization     OrganizationID
+	Arrived          Time // from another cluster, which alone knows who was erased there; 0: it did not
+	Deleted          Time
+	Active, Inactive []Number // users, ascending
+	Credentials      []Hash
+}

@@ -32,7 +32,7 @@ func TestKindOf(t *testing.T) {
 func TestKind_numbers(t *testing.T) {
 	want := map[directory.Kind]string{
 		0: "unknown", 1: "internal", 2: "invalid", 3: "not found", 4: "conflict", 5: "stale", 6: "unauthenticated", 7: "forbidden",
-		8: "too large", 9: "unavailable", 10: "expired", 11: "replayed", 12: "gone", 13: "unknown", 255: "unknown",
+		8: "too large", 9: "unavailable", 10: "expired", 11: "replayed", 12: "gone", 13: "moved", 14: "unknown", 255: "unknown",
 	}
 	for kind, name := range want {
 		if got := kind.String(); got != name {

@@ -35,12 +35,14 @@ const (
 	KindReplayed
 	// KindGone is what was there and is not kept any more.
 	KindGone
+	// KindMoved is about an organization that is in another cluster now.
+	KindMoved
 )
 
 var kindNames = [...]string{
 	KindInternal: "internal", KindInvalid: "invalid", KindNotFound: "not found", KindConflict: "conflict",
 	KindStale: "stale", KindUnauthenticated: "unauthenticated", KindForbidden: "forbidden", KindTooLarge: "too large",
-	KindUnavailable: "unavailable", KindExpired: "expired", KindReplayed: "replayed", KindGone: "gone",
+	KindUnavailable: "unavailable", KindExpired: "expired", KindReplayed: "replayed", KindGone: "gone", KindMoved: "moved",
 }
 
 // String names the kind for logs and metric labels.

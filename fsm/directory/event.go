@@ -35,6 +35,8 @@ const (
 	ConnectionCreated EventKind = 24
 	ConnectionUpdated EventKind = 25 // switched on or off, or to another issuer
 	ConnectionDeleted EventKind = 26
+
+	OrganizationMoved EventKind = 27
 )
 
 var eventNames = [...]string{
@@ -47,6 +49,7 @@ var eventNames = [...]string{
 	SessionEnded:        "session.ended",
 	OrganizationCreated: "organization.created", OrganizationUpdated: "organization.updated", OrganizationDeleted: "organization.deleted",
 	ConnectionCreated: "connection.created", ConnectionUpdated: "connection.updated", ConnectionDeleted: "connection.deleted",
+	OrganizationMoved: "organization.moved",
 }
 
 // String names the kind as applications know it.
@@ -55,6 +58,11 @@ func (k EventKind) String() string {
 		return eventNames[k]
 	}
 	return ""
+}
+
+// Outlives reports whether rows of the kind stay when their organization is gone. They are in the region's feed only.
+func (k EventKind) Outlives() bool {
+	return k == EventsGone || k == OrganizationDeleted || k == OrganizationMoved
 }
 
 // EventPosition is the place of an event in the feed of the region and of its organization. Its time tells it from an event that had the same
@@ -79,7 +87,7 @@ type EventRow struct {
 	Request       string     // the id of the request that caused it, where one is known
 	Number        Number     // of the user or group that it is about; 0: of neither
 	ID            ResourceID // of what it is about: organization, user, group, team, session or connection
-	Name          string     // of the organization, group or team, as it is then; with SessionEnded the id of the user; a connection's issuer
+	Name          string     // of the organization, group or team, as it is then; with SessionEnded the id of the user; a connection's issuer; the address moved to
 	User          *User      // as it is then; nil: the row is about no user, or the user is erased
 	Phone         *Phone     // what the user did about their telephone number; nil: nothing
 	Role          RoleID     // of people, in the organization or in the team

@@ -42,6 +42,8 @@ const (
 	MessageWebhook MessageKind = 15
 	// MessageSuspended tells that the operator has suspended an organization, or with DetailResumed that this is over.
 	MessageSuspended MessageKind = 16
+	// MessageMove asks for consent to a move; Subject is the name of the region.
+	MessageMove MessageKind = 17
 )
 
 // Details of a MessageConnection about the provider's signing algorithm.

@@ -108,6 +108,11 @@ func (s *Settings) Allows(plan string) Plan {
 	return Plan{Name: plan}
 }
 
+// HasPlan reports whether an organization may have a plan of this name.
+func (s *Settings) HasPlan(name string) bool {
+	return name == "" || slices.ContainsFunc(s.Plans, func(p Plan) bool { return p.Name == name })
+}
+
 // Rate returns the SCIM requests per second, organization and node; 0 is unlimited.
 func (s *Settings) Rate() int {
 	switch {

@@ -41,6 +41,10 @@ func Tell(s *state.State, cause Cause) (less []Less) {
 		s.AddEvents(o, t.rows)
 	}
 	for _, gone := range s.Gone() {
+		if move := s.Move(gone.ID); move.State == directory.MoveLeft {
+			s.AddEvents(nil, []*directory.EventRow{move.Event()})
+			continue
+		}
 		s.AddEvents(nil, []*directory.EventRow{{
 			EventPosition: directory.EventPosition{Seq: cause.Seq, Ordinal: ordinal, At: cause.At}, Organization: gone.ID,
 			Kind: directory.OrganizationDeleted, Actor: cause.Actor, ID: directory.ResourceID(gone.ID), Name: gone.Name,
@@ -55,6 +59,27 @@ func TellSwept(s *state.State) {
 	if len(s.Changed()) > 0 {
 		Tell(s, Cause{Seq: s.NextSeq(), At: s.At(), Actor: "region"})
 	}
+}
+
+// maxTold is the size of the largest arrival that events tell of, in users, groups and memberships.
+const maxTold = 10_000
+
+// TellArrival writes the events of an organization that came whole. Of a large one they would not fit the feed, which has a gap then: its
+// readers take a new snapshot.
+func TellArrival(s *state.State, o *state.Organization, cause Cause) {
+	t := telling{organization: o}
+	if o.Size() <= maxTold {
+		t.changes = allNew(o)
+		t.tell()
+	} else {
+		o.LoseEvents(directory.EventPosition{Seq: cause.Seq, At: cause.At})
+		t.ordinal++
+		t.record(nil)
+	}
+	for _, row := range t.rows { // only now, or people who are older than the cause would be told as restored
+		row.Seq, row.At, row.Actor = cause.Seq, cause.At, cause.Actor
+	}
+	s.AddEvents(o, t.rows)
 }
 
 // Snapshot returns what would be told if everything in an organization were new, as of a time.

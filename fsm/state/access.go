@@ -139,7 +139,8 @@ func (o *Organization) ReleaseTeam(id directory.TeamID) {
 	o.forgetTeam(team)
 }
 
-func (t *tables) hasRole(id directory.RoleID) bool {
+// HasRole reports whether a role is built in, or one of the operator's.
+func (t *tables) HasRole(id directory.RoleID) bool {
 	_, ok := t.Role(id)
 	return ok || id.Rank() > 0
 }
@@ -148,7 +149,7 @@ func (c *checker) access(v *View, o *Organization) {
 	c.grants(v, o)
 	settings := o.access.rules.Settings()
 	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
-		c.holds(v.hasRole(mapping.Role), "group %s leads to role %q, which is not there", mapping.Group, mapping.Role)
+		c.holds(v.HasRole(mapping.Role), "group %s leads to role %q, which is not there", mapping.Group, mapping.Role)
 	}
 	for _, mapping := range settings.Manual.Teams {
 		_, kept := o.KeptTeam(mapping.Team)

@@ -83,6 +83,9 @@ func (t *tables) EventsLost() (lost directory.EventPosition) {
 	return lost
 }
 
+// LoseEvents says that the feed lacks what happened up to a position.
+func (o *Organization) LoseEvents(upTo directory.EventPosition) { o.feed.lost = upTo }
+
 // BeginFeed lets the feed begin after a command: what was there before it is in no event.
 func (s *State) BeginFeed(seq uint64) {
 	for _, found := range slices.Collect(s.Organizations()) {
@@ -122,7 +125,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 // addEvent puts a row where it belongs; o is nil when the organization is gone.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	s.events.rows.Set(row)
-	if o == nil {
+	if o == nil || row.Kind.Outlives() { // also if it is back
 		return
 	}
 	o.events.rows.Set(row)
@@ -159,7 +162,7 @@ func (s *State) sweepEvents() {
 	life, _ := s.settings.EventBounds()
 	for {
 		oldest, ok := s.events.rows.Min()
-		if !ok || oldest.Kind != directory.OrganizationDeleted && oldest.Kind != directory.EventsGone || s.at < oldest.At+life {
+		if !ok || !oldest.Kind.Outlives() || s.at < oldest.At+life {
 			return
 		}
 		s.events.rows.Delete(oldest)

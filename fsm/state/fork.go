@@ -12,3 +12,11 @@ func (v *View) Fork() *State {
 	s.results = remember.Results{}
 	return s
 }
+
+// Draft is Fork for changes to one organization that no event will tell of, such as those before it is archived.
+func (v *View) Draft(of *Organization) (*State, *Organization) {
+	s := v.Fork()
+	o, _ := s.Write(of.record.ID)
+	o.changes = nil
+	return s, o
+}

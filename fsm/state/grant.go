@@ -132,6 +132,6 @@ func (c *checker) grants(v *View, o *Organization) {
 		c.holds(grant.Validate() == nil, "user number %d was given what cannot be given", grant.User)
 		_, there := o.UserByNumber(grant.User)
 		c.holds(there || deleted[grant.User], "user number %d was given something and is not there", grant.User)
-		c.holds(grant.Team != "" || v.hasRole(grant.Role), "user number %d was given role %q, which is not there", grant.User, grant.Role)
+		c.holds(grant.Team != "" || v.HasRole(grant.Role), "user number %d was given role %q, which is not there", grant.User, grant.Role)
 	}
 }

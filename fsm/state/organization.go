@@ -80,6 +80,9 @@ func (s *State) newOrganization(org *directory.Organization) *Organization {
 // Record returns the organization's own record.
 func (o *Organization) Record() *directory.Organization { return o.record }
 
+// Size counts its users, groups and memberships.
+func (o *Organization) Size() int { return o.users.Len() + o.groups.Len() + o.members.Len() }
+
 // RootUser finds the organization's root user, who is there from the first sign-in on.
 func (o *Organization) RootUser() (*directory.User, bool) {
 	for user := range o.users.At(directory.SourceRoot, 0) {

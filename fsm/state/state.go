@@ -49,6 +49,9 @@ func (s *State) Begin(at directory.Time) {
 	sweep(s, StagedChanges, nil)
 	sweep(s, DeletedUsers, s.EraseDeleted)
 	sweep(s, erased, nil)
+	sweep(s, tombstones, nil)
+	sweep(s, ArchiveParts, nil)
+	sweep(s, Moves, func(_ *Organization, move *directory.Move) { s.abandon(move.Organization) })
 	sweep(s, grants, s.endGrant)
 	sweep(s, Invitations, s.endInvitation)
 	s.sweepEvents()
@@ -133,9 +136,7 @@ func (s *State) DeleteOrganization(o *Organization) {
 		t.clear(o)
 	}
 	s.dropMessages(o.record.ID)
-	for t := range tablesIn(regionParts) {
-		t.abandon(s, o.record.ID)
-	}
+	s.abandon(o.record.ID)
 	s.forgetEvents(o)
 	s.organizations.Delete(organizationRow{id: o.record.ID})
 	delete(s.touched, o.record.ID)

@@ -53,6 +53,9 @@ func small(t testing.TB) (*State, *Organization) {
 	connect(s, o)
 	Links.Put(o, &directory.Link{Connection: "connection", Issuer: "https://idp", Subject: "s", User: "user-0"})
 	erased.Put(s, &directory.ErasedUser{User: "somebody", At: 900})
+	tombstones.Put(s, &directory.Tombstone{Organization: "gone", Deleted: 900, Active: []directory.Number{1}})
+	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900})
+	ArchiveParts.Put(s, &directory.ArchivePart{Organization: "coming", Content: "part", Expires: 9999})
 	Sessions.Put(o, &directory.Session{
 		ID: "session", Hash: directory.Hash{2}, Organization: "acme", User: "user-0", UserNumber: 1, Connection: "connection", Expires: 9999,
 	})

@@ -196,11 +196,16 @@ func (t *table[P]) holder(at writer, own *set[P], x *index[P]) *set[P] {
 	return own
 }
 
+// spans reports whether the region finds records of the table, whichever organization has them.
+func (t *table[P]) spans() bool {
+	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.spans })
+}
+
 // clear removes all records of an organization. Its own trees are begun anew, because that is much cheaper than to empty them.
 func (t *table[P]) clear(o *Organization) {
 	rows := t.in(&o.records).rows
 	o.records[t.frame] = nil
-	if t.hashes == nil && !slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.spans }) {
+	if !t.spans() {
 		return
 	}
 	for record := range rows.All() {
@@ -210,13 +215,8 @@ func (t *table[P]) clear(o *Organization) {
 
 // abandon removes from a table of the region what belongs to an organization.
 func (t *table[P]) abandon(s *State, id directory.OrganizationID) {
-	if t.organization == nil {
-		return
-	}
-	for _, record := range slices.Collect(t.all(s)) {
-		if t.organization(record) == id {
-			t.Delete(s, record)
-		}
+	for _, record := range slices.Collect(t.of(s, id)) {
+		t.Delete(s, record)
 	}
 }
 
@@ -280,14 +280,19 @@ type kept interface {
 	part
 	clear(o *Organization)
 	abandon(s *State, id directory.OrganizationID)
+	archive(f frameWriter, at place, id directory.OrganizationID)
+	clashes(s *State, at place, id directory.OrganizationID) bool
+	adopt(s *State, from place, id directory.OrganizationID)
 	check(c *checker, v *View, at place)
 	checkSpanning(c *checker, v *View)
 }
 
 func (t *table[P]) tag() byte { return t.frame }
 
-func (t *table[P]) snapshot(f frameWriter, at place) {
-	for row := range t.all(at) {
+func (t *table[P]) snapshot(f frameWriter, at place) { t.frames(f, t.all(at)) }
+
+func (t *table[P]) frames(f frameWriter, rows iter.Seq[P]) {
+	for row := range rows {
 		f.Put(t.frame, func(w *wire.Writer) { t.fields(wire.Into(w), row) })
 	}
 }

@@ -18,4 +18,5 @@ var OfOrganization = slices.Concat(
 	settingsPages,
 	keyPages,
 	webhookPages,
+	movePages,
 )

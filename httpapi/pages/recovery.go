@@ -1,6 +1,8 @@
 package pages
 
 import (
+	"slices"
+
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -32,7 +34,7 @@ func recoverable(v *Visit) (any, error) {
 	plan, err := ask(v, api.Do.PreviewRecovery, shown.Asked)
 	shown.Plan = &plan
 	for _, step := range plan.Steps {
-		if n := len(shown.Parts); n == 0 || shown.Parts[n-1] != step.Part {
+		if !slices.Contains(shown.Parts, step.Part) {
 			shown.Parts = append(shown.Parts, step.Part)
 		}
 	}
@@ -47,9 +49,16 @@ func (v *Visit) ofRegion() *Visit {
 }
 
 func recoverOrganization(v *Visit) (Done, error) {
-	did, err := askWith(v, api.Do.RecoverOrganization, v.Form)
-	if did.Left > 0 {
-		return Done{Text: "%d changes were made. %d are left: restore again to continue.", About: []any{did.Done, did.Left}}, err
+	if !v.Form.Has("parts") { // which the API would take for all
+		return Done{}, directory.Errorf(directory.KindInvalid, "parts", "tick first what to restore")
 	}
-	return Done{Text: "%d changes were made.", About: []any{did.Done}}, err
+	did, err := askWith(v, api.Do.RecoverOrganization, v.Form)
+	done := Done{Text: "%d changes were made.", About: []any{did.Done}}
+	if did.Left > 0 {
+		done = Done{Text: "%d changes were made. %d are left: restore again to continue.", About: []any{did.Done, did.Left}}
+	}
+	if did.Undo != "" {
+		done.Undo = "/recovery?exactly=true&backup=" + did.Undo
+	}
+	return done, err
 }

@@ -4,7 +4,7 @@ import "time"
 
 // EventOperations are those about the change feed.
 type EventOperations struct {
-	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List what changed in * since an event" is:"waits refuses=403|404|410" more:"Events come in their order, each once, and can be read as soon as the request that caused them is answered. With Accept: text/event-stream the answer goes on with what happens (server-sent events), and a client that comes again with Last-Event-ID misses nothing. 410: some events are not kept any more; read a snapshot."`
+	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List what changed in * since an event" is:"after-move waits refuses=403|404|410" more:"Events come in their order, each once, and can be read as soon as the request that caused them is answered. With Accept: text/event-stream the answer goes on with what happens (server-sent events), and a client that comes again with Last-Event-ID misses nothing. 410: some events are not kept any more; read a snapshot."`
 	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get * as the events that would make it" is:"media=application/x-ndjson" more:"One event in each line. The last one has the type snapshot.end: go on with the events after its id."`
 }
 
@@ -25,6 +25,7 @@ type Event struct {
 	Log          *EventLog        `json:"log,omitempty" doc:"With audit.… and sign-in.…: the row of the log."`
 	Name         string           `json:"name,omitempty" doc:"With organization.…: what it is called."`
 	Suspended    bool             `json:"suspended,omitempty" doc:"With organization.…: the operator has suspended it, and nobody of it may use an application."`
+	MovedTo      string           `json:"moved_to,omitempty" doc:"With organization.moved: the address of the cluster that has it now."`
 }
 
 // EventCause says who caused an event.

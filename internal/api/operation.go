@@ -21,7 +21,7 @@ import (
 //	is     made, its answer has what was made, at an address of its own; status, of success, where it is another than usual; media, of an answer
 //	       that is no JSON; query, what is sent stands in the query, also of a POST; large, lists thousands of ids or carries a document; waits,
 //	       may answer long after it was asked; asks-others, makes the region ask a host that the caller names; refuses, statuses besides
-//	       those that every operation of its kind has
+//	       those that every operation of its kind has; after-move, is also answered for an organization that has left
 type Operations struct {
 	RegionOperations        `chapter:"Region"`
 	ApplicationOperations   `chapter:"Applications"`
@@ -39,6 +39,7 @@ type Operations struct {
 	AccessOperations        `chapter:"Access"`
 	LossOperations          `chapter:"Losses"`
 	RecoveryOperations      `chapter:"Recovery"`
+	MoveOperations          `chapter:"Moves"`
 	TeamOperations          `chapter:"Teams"`
 	SessionOperations       `chapter:"Sessions"`
 	LinkOperations          `chapter:"Links"`
@@ -85,6 +86,7 @@ type Row struct {
 	Large      bool
 	Waits      bool
 	AsksOthers bool
+	AfterMove  bool
 	Refusals   []int
 }
 
@@ -177,6 +179,8 @@ func (r *Row) rule(word, value string, _ bool) {
 		r.Waits = true
 	case "asks-others":
 		r.AsksOthers = true
+	case "after-move":
+		r.AfterMove = true
 	case "refuses":
 		r.Refusals = numbers(value)
 	default:

@@ -6,7 +6,7 @@ import "time"
 type RecoveryOperations struct {
 	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator region:read" doc:"List the backups that the region keeps, newest first" is:"refuses=409" more:"Those in the place that backup.to names in the configuration of the nodes."`
 	PreviewRecovery     Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery/preview" may:"operator region:write" doc:"Preview what of an organization would come back from a backup" is:"refuses=409 waits" more:"Nothing changes. Each step was tried on a copy of the present data, so it says what would be refused."`
-	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Bring an organization back to what a backup has of it" is:"refuses=409 waits" more:"What was deleted or changed by hand since comes back; other organizations notice nothing. A large recovery ends after 20 seconds, with the number of steps that are left: send the request again until it is 0."`
+	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Bring an organization back to what a backup has of it" is:"refuses=409 waits" more:"What was deleted or changed by hand since comes back; other organizations notice nothing. A large recovery ends after 10 seconds, with the number of steps that are left: send the request again until it is 0."`
 }
 
 // Backups are those in the region's place for them.
@@ -23,9 +23,11 @@ type Backup struct {
 // Recovery says what comes back.
 type Recovery struct {
 	Backup  string   `json:"backup" is:"required length=200 text=name" flag:"from" usage:"name of the backup, or a time, such as 2030-01-31T12:00:00Z: the last backup before it" doc:"Its name, or a time: the last backup before it."`
-	Parts   []string `json:"parts" is:"items=11 enum=settings|schemas|people|groups|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"only this part: settings, schemas, people, groups, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"Only these; none: all."`
+	Parts   []string `json:"parts" is:"items=10 enum=settings|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"only this part: settings, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"Only these; none: all."`
 	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"the id of something that does not come back by itself" doc:"Ids of what comes back only if it is chosen."`
 	Exactly bool     `json:"exactly" flag:"exactly" usage:"also remove what was made by hand since" doc:"Whether what was made by hand since the backup goes."`
+
+	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"take no backup first; the restore cannot be undone then" doc:"Whether no backup is taken first: for a request that continues another."`
 }
 
 // Recovered is what a recovery did, or would do.
@@ -37,6 +39,7 @@ type Recovered struct {
 	Lose   int            `json:"lose" doc:"People who lose one."`
 	Steps  []RecoveryStep `json:"steps" doc:"What comes back, what cannot, and what waits to be chosen; the first 1,000."`
 	More   int            `json:"more,omitempty" doc:"Steps that are not listed."`
+	Undo   string         `json:"undo,omitempty" doc:"The backup that was taken first. Restore it with exactly to undo this."`
 }
 
 // RecoveryStep is one thing that comes back, or does not.

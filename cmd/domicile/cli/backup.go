@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -107,40 +106,6 @@ func (c *counted) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	c.size += int64(n)
 	return n, err
-}
-
-// open begins an answer of any size. It waits for its beginning as long as for other answers, and then for as long as it takes.
-func (c *client) open(ctx context.Context, path string) (body io.ReadCloser, err error) {
-	err = c.patiently(ctx, func() error {
-		body, err = c.openOnce(ctx, path)
-		return err
-	})
-	return body, err
-}
-
-func (c *client) openOnce(ctx context.Context, path string) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
-	if err != nil {
-		return nil, fmt.Errorf("write the request: %w", err)
-	}
-	req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.ResponseHeaderTimeout, transport.DisableKeepAlives = clientTimeout, true
-	patient := *c.http
-	patient.Timeout, patient.Transport = 0, transport
-	resp, err := patient.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode == http.StatusOK {
-		return resp.Body, nil
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-	if err != nil {
-		return nil, fmt.Errorf("read the answer: %w", err)
-	}
-	return nil, refusalOf(resp, answer)
 }
 
 func newBackupVerifyCommand(t *target) *cobra.Command {

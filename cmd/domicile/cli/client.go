@@ -164,6 +164,14 @@ func (e *apiError) Error() string {
 	return text
 }
 
+// statusOf returns the status of a refusal, and 0 for any other error.
+func statusOf(err error) int {
+	if refused, ok := errors.AsType[*apiError](err); ok {
+		return refused.Status
+	}
+	return 0
+}
+
 // told is what is wrong with a field.
 func told(field, detail string) string {
 	if field == "" || strings.HasPrefix(detail, field) {
@@ -213,22 +221,30 @@ func (c *client) call(ctx context.Context, method, path string, in, out any) err
 	return c.patiently(ctx, func() error { return c.callOnce(ctx, method, path, in, out) })
 }
 
-func (c *client) callOnce(ctx context.Context, method, path string, in, out any) error {
+func (c *client) request(ctx context.Context, method, path string, in any) (*http.Request, error) {
 	var body io.Reader
 	if in != nil {
 		text, err := json.Marshal(in)
 		if err != nil {
-			return fmt.Errorf("write the request: %w", err)
+			return nil, fmt.Errorf("write the request: %w", err)
 		}
 		body = bytes.NewReader(text)
 	}
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
-		return fmt.Errorf("write the request: %w", err)
+		return nil, fmt.Errorf("write the request: %w", err)
 	}
 	req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
 	if in != nil {
 		req.Header.Set("Content-Type", "application/json")
+	}
+	return req, nil
+}
+
+func (c *client) callOnce(ctx context.Context, method, path string, in, out any) error {
+	req, err := c.request(ctx, method, path, in)
+	if err != nil {
+		return err
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
@@ -249,6 +265,44 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 		return fmt.Errorf("read the answer of %s: %w", c.base, err)
 	}
 	return nil
+}
+
+// open begins an answer of any size. It waits for its beginning as long as for other answers, and then for as long as it takes.
+func (c *client) open(ctx context.Context, path string) (io.ReadCloser, error) {
+	return c.download(ctx, http.MethodGet, path, nil)
+}
+
+// download is open for any request.
+func (c *client) download(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
+	err = c.patiently(ctx, func() error {
+		body, err = c.downloadOnce(ctx, method, path, in)
+		return err
+	})
+	return body, err
+}
+
+func (c *client) downloadOnce(ctx context.Context, method, path string, in any) (io.ReadCloser, error) {
+	req, err := c.request(ctx, method, path, in)
+	if err != nil {
+		return nil, err
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.ResponseHeaderTimeout, transport.DisableKeepAlives = clientTimeout, true
+	patient := *c.http
+	patient.Timeout, patient.Transport = 0, transport
+	resp, err := patient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	if err != nil {
+		return nil, fmt.Errorf("read the answer: %w", err)
+	}
+	return nil, refusalOf(resp, answer)
 }
 
 // pages gives the rows of a list page by page, in as few pages as the region allows.
@@ -327,7 +381,7 @@ func (c *client) organization(ctx context.Context, name string) (string, error) 
 	}
 	var found api.Organizations
 	err = c.call(ctx, http.MethodGet, api.OrganizationsPath+"?slug="+url.QueryEscape(name), nil, &found)
-	if refused, ok := errors.AsType[*apiError](err); ok && refused.Status == http.StatusForbidden {
+	if statusOf(err) == http.StatusForbidden {
 		if !organizationID.MatchString(name) {
 			return "", fmt.Errorf("this key has not the right organizations:read, which finds an organization by its slug: give its id in place of %q", name)
 		}
@@ -340,8 +394,11 @@ func (c *client) organization(ctx context.Context, name string) (string, error) 
 	}
 	path := api.OrganizationsPath + "/" + url.PathEscape(name)
 	err = c.call(ctx, http.MethodGet, path, nil, nil)
-	if refused, ok := errors.AsType[*apiError](err); ok && refused.Status == http.StatusNotFound {
+	switch statusOf(err) {
+	case http.StatusNotFound:
 		return "", noOrganization(name)
+	case http.StatusMisdirectedRequest: // it has moved; some operations are still answered
+		return path, nil
 	}
 	return path, err
 }

@@ -32,12 +32,16 @@ type shell struct {
 	file   string // with the operator's token
 }
 
-func newShell(t *testing.T) *shell {
+func newShell(t *testing.T, changes ...func(*services.Parts)) *shell {
 	t.Helper()
 	t.Setenv("DOMICILE_URL", "")
 	t.Setenv("DOMICILE_TOKEN_FILE", "")
 	ledger, names := consoletest.NewLedger(t), dnstest.New(t)
-	all, err := services.New(servicestest.Parts(t, ledger, names))
+	parts := servicestest.Parts(t, ledger, names)
+	for _, change := range changes {
+		change(&parts)
+	}
+	all, err := services.New(parts)
 	if err != nil {
 		t.Fatal(err)
 	}

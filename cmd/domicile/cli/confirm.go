@@ -16,7 +16,7 @@ import (
 
 // destructive are the verbs of commands that take something away. A command with one of them asks before it does so when
 // somebody sits at a terminal, and elsewhere wants --yes.
-var destructive = []string{"delete", "drop-previous-secret", "end", "erase", "remove", "rename", "revoke", "take-role"}
+var destructive = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "remove", "rename", "revoke", "take-role", "unfreeze"}
 
 // unasked are those that were released before there was a question: scripts run them without --yes.
 var unasked = []string{

@@ -17,13 +17,14 @@ import (
 	"testing"
 	"time"
 
+	"domicile/cmd/domicile/node/services"
 	"domicile/console/consoletest"
 	"domicile/internal/api"
 )
 
 // newCustomer is a shell with an organization that has something of everything, and more people than a page has. It returns its secrets, too.
-func newCustomer(t *testing.T) (s *shell, secrets []string) {
-	s = newShell(t)
+func newCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
+	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email", "root@acme.example")
 	scim := s.scim("acme")
 	var bulk, members []string

@@ -16,7 +16,8 @@ func newOrgCommand() *cobra.Command {
 	remove := say(t, "delete", do.DeleteOrganization, "", "Organization %s is deleted.")
 	get.Use, remove.Use = "get SLUG|ID", "delete SLUG|ID"
 	return group("org", "Organizations of a region", t,
-		newOrgCreateCommand(n), list(n, "list", do.ListOrganizations, "List all organizations"), get, newOrgUpdateCommand(n), remove, newOrgRestoreCommand(t), newOrgExportCommand(t))
+		newOrgCreateCommand(n), list(n, "list", do.ListOrganizations, "List all organizations"), get, newOrgUpdateCommand(n), remove,
+		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t))
 }
 
 func organizationNoun(t *target) noun[api.Organization] {

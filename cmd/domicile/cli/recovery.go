@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -27,14 +28,18 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 		if err := agreeTo(cmd, t, &planned, yes); err != nil {
 			return err
 		}
-		if body, ok := in.(map[string]any); ok {
-			body["backup"] = planned.Backup.Name // a time may mean another one by now
-		}
+		body, _ := in.(map[string]any)
+		body["backup"] = planned.Backup.Name // a time may mean another one by now
 		for total := (api.Recovered{}); ; {
 			did, err := restored(t, cmd, o, args, in)
 			if err != nil {
 				return err
 			}
+			if did.Undo != "" {
+				body["without_undo"] = true
+				cmd.PrintErrf("To undo this: domicile org restore %s --from %s --exactly\n", args[0], did.Undo)
+			}
+			did.Undo = cmp.Or(total.Undo, did.Undo)
 			taken := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool { return s.Outcome != "done" })
 			did.Steps, did.Done = append(taken, did.Steps...), total.Done+did.Done
 			did.Gain, did.Lose = total.Gain+did.Gain, total.Lose+did.Lose

@@ -12,7 +12,6 @@ import (
 	"domicile/cmd/domicile/node/config"
 	"domicile/console"
 	"domicile/console/backup"
-	"domicile/internal/api"
 	"domicile/internal/egress"
 )
 
@@ -38,14 +37,7 @@ func newBackups(cfg config.Config, store *backup.Store, o *observability, servic
 	}
 	keeper := backup.New(backup.Config{
 		Store: store, Every: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
-		Take: func(ctx context.Context, to io.WriteCloser) error {
-			made, err := api.Do.GetBackup.Run(ctx, service, api.At{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
-			if err != nil {
-				return err
-			}
-			return made.Write(ctx, to)
-		},
-		Now: time.Now, Logger: o.logger,
+		Take: service.Backup, Now: time.Now, Logger: o.logger,
 	})
 	o.registry.MustRegister(keeper.Gauge())
 	return keeper.Run

@@ -15,7 +15,7 @@ def apply(rows, event):
     kind, _, what = event["type"].rpartition(".")
     group = event.get("group") or event.get("team") or event.get("connection") or {}
     row = "/".join([event["organization"], kind, group.get("id", ""), event.get("user", {}).get("id", "")])
-    if event["type"] == "organization.deleted":
+    if event["type"] in ("organization.deleted", "organization.moved"):  # the new cluster's feed has it now
         for other in [other for other in rows if other.startswith(event["organization"] + "/")]:
             del rows[other]
     elif what in ("deleted", "erased", "removed", "ended", "end") or kind == "role" and not event.get("role"):

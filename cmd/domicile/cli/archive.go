@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"domicile/internal/api"
+)
+
+// maxEnvelope bounds a line of an archive, as the API does.
+const maxEnvelope = 1 << 20
+
+// readArchive gives each part of an archive to take, shows progress, and returns the index.
+func readArchive(cmd *cobra.Command, in io.Reader, take func(part *api.Envelope) error) (index api.Envelope, err error) {
+	read, shown := &counted{Reader: in}, time.Now()
+	lines := bufio.NewScanner(read)
+	lines.Buffer(nil, maxEnvelope)
+	for n := 1; lines.Scan(); n++ {
+		var e api.Envelope
+		line := bytes.Trim(lines.Bytes(), "\ufeff \t")
+		switch {
+		case len(line) == 0:
+			continue
+		case json.Unmarshal(line, &e) != nil || e.Format == 0:
+			return index, errors.Join(fmt.Errorf("line %d is damaged or cut off, or this is not the archive of an organization", n), lines.Err())
+		case e.Kind != api.EnvelopePart:
+			return e, nil
+		}
+		if err := take(&e); err != nil {
+			return index, err
+		}
+		if time.Since(shown) > time.Second {
+			cmd.PrintErrf("  %d parts, %s\n", n, bytesOf(read.size))
+			shown = time.Now()
+		}
+	}
+	return index, errors.Join(errors.New("the archive ends before its index: it is cut off, or not an archive"), lines.Err())
+}
+
+// askAbout has an operation run about an organization, which its path names by id.
+func askAbout[In, Out any](ctx context.Context, c *client, o api.Operation[In, Out], id string, in any) (out Out, err error) {
+	method, path, _ := strings.Cut(o.Address(url.PathEscape(id), url.PathEscape(id)), " ")
+	err = c.call(ctx, method, path, in, &out)
+	return out, err
+}
+
+// archive begins to download the archive of an organization.
+func (c *client) archive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
+	_, path, _ := strings.Cut(api.Do.CreateArchive.Address(id, ""), " ")
+	return c.download(ctx, http.MethodPost, path, order)
+}
+
+// upload sends the parts of an archive that the cluster does not have yet, and returns the index.
+func (c *client) upload(cmd *cobra.Command, archive io.Reader) (api.Envelope, error) {
+	uploads, ctx := errgroup.WithContext(cmd.Context())
+	uploads.SetLimit(partsAtOnce)
+	var has api.ArchiveParts
+	index, err := readArchive(cmd, archive, func(part *api.Envelope) (err error) {
+		if has.Parts == nil {
+			if has, err = askAbout(ctx, c, api.Do.ListArchiveParts, part.Organization, nil); err != nil {
+				return err
+			}
+		}
+		if !slices.Contains(has.Parts, part.Part) {
+			uploads.Go(func() error { return c.call(ctx, http.MethodPost, api.Do.AddArchivePart.Path, part, nil) })
+		}
+		return ctx.Err()
+	})
+	if failed := uploads.Wait(); failed != nil {
+		return index, failed
+	}
+	return index, err
+}
+
+// partsAtOnce is few: the writes of other organizations queue behind them.
+const partsAtOnce = 4

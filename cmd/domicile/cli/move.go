@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/api"
+	"domicile/internal/textfile"
+)
+
+// newMoveCommand has the steps of a move, for owners, and for clusters that no one machine reaches.
+func newMoveCommand() *cobra.Command {
+	t, do := new(target), api.Do
+	return group("move", "The steps of an organization's move to another cluster; org move takes them all", t,
+		moveStep(t, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
+		newMoveDestinationCommand(t),
+		moveStepWith(t, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
+		moveStep(t, "consent", do.ConsentToMove, "Consent to a move, with a key of the organization"),
+		say(t, "cancel", do.CancelMove, "", "No move of %s is under way now."),
+		moveStep(t, "freeze", do.FreezeMove, ""),
+		moveStep(t, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),
+		newMoveArchiveCommand(t), newMoveImportCommand(t),
+		moveStepWith(t, "finish", do.FinishMove, "receipt", "`file` that move import wrote at the other cluster"),
+		say(t, "discard", do.DeleteArchiveParts, "", "No parts of %s wait here now."),
+	)
+}
+
+func moveStep[In any](t *target, verb string, o api.Operation[In, api.MoveStatus], short string) *cobra.Command {
+	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error { return t.stepMove(cmd, o.Row, args, in) })
+}
+
+// moveStepWith is a step whose request is a file from the other cluster.
+func moveStepWith[In any](t *target, verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
+	cmd := &cobra.Command{Use: use(verb, o.Row), Short: o.Summary, Args: Arguments(cobra.ExactArgs(1))}
+	file := cmd.Flags().String(flag, "", usage)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *file == "" {
+			return Usagef("say which file: --%s FILE", flag)
+		}
+		in, err := readCarried[In](cmd, *file)
+		if err != nil {
+			return err
+		}
+		return t.stepMove(cmd, o.Row, args, in)
+	}
+	return cmd
+}
+
+// readCarried reads a small file of JSON that somebody brought from another cluster.
+func readCarried[T any](cmd *cobra.Command, file string) (*T, error) {
+	text, err := textfile.ReadOr(file, cmd.InOrStdin())
+	if err != nil {
+		return nil, err
+	}
+	if err := textfile.CheckJSON(text); err != nil {
+		return nil, fmt.Errorf("%s %w", file, err)
+	}
+	carried := new(T)
+	if json.Unmarshal(text, carried) != nil {
+		return nil, fmt.Errorf("%s is not the file that the other cluster wrote for this", file)
+	}
+	return carried, nil
+}
+
+func (t *target) stepMove(cmd *cobra.Command, o api.Row, args []string, in any) error {
+	var move api.MoveStatus
+	if err := t.send(cmd, o, args, in, &move); err != nil {
+		return err
+	}
+	return t.printMove(cmd, &move)
+}
+
+func (t *target) printMove(cmd *cobra.Command, move *api.MoveStatus) error {
+	rows := [][]string{{"state", move.State}}
+	if other := move.Other; other != nil {
+		rows = append(rows, []string{"since", dayOrNever(move.Modified)}, []string{"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL})
+	}
+	return t.print(cmd.OutOrStdout(), move, withTasks(rows, move.Tasks))
+}
+
+func (t *target) printArrival(cmd *cobra.Command, a *api.Arrival) error {
+	rows := [][]string{{"outcome", a.Outcome}, {"id", a.ID}, {"slug", a.Slug}, {"users", fmt.Sprint(a.Users)}}
+	return t.print(cmd.OutOrStdout(), a, withTasks(rows, a.Tasks))
+}
+
+func withTasks(rows [][]string, tasks []api.MoveTask) table {
+	for _, task := range tasks {
+		rows = append(rows, []string{"to do: " + task.Who, task.What + " " + task.Value})
+	}
+	return table{rows: rows}
+}
+
+func newMoveDestinationCommand(t *target) *cobra.Command {
+	o := api.Do.GetDestination
+	cmd := commandFor("destination", o.Row, "Print what another cluster needs to move an organization here", func(cmd *cobra.Command, args []string, in any) error {
+		here, err := call(t, cmd, o, args, in)
+		if err != nil {
+			return err
+		}
+		return printJSON(cmd.OutOrStdout(), here)
+	})
+	cmd.Example = "domicile move destination >eu.json"
+	return cmd
+}
+
+func newMoveArchiveCommand(t *target) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "archive ORGANIZATION", Short: "Write the archive of an organization, encrypted for the other cluster", Args: Arguments(cobra.ExactArgs(1)),
+		Example: "domicile move archive acme --out acme.archive\ndomicile move archive acme --since acme.archive --out final.archive",
+	}
+	out := cmd.Flags().String("out", "", "`file` to write, - for standard output")
+	since := cmd.Flags().String("since", "", "an earlier archive `file` that the other cluster has imported: only what changed is written")
+	copyFor := cmd.Flags().String("copy-for", "", "write a copy without personal data, for the test region whose destination is in this `file`")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		var order api.ArchiveOrder
+		if *out == "" {
+			return Usagef("say where to: --out FILE")
+		}
+		if *since != "" {
+			order.Have, err = partsIn(cmd, *since)
+		}
+		if *copyFor != "" && err == nil {
+			order.CopyFor, err = readCarried[api.Destination](cmd, *copyFor)
+		}
+		if err != nil {
+			return err
+		}
+		c, organization, err := t.organization(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		body, err := c.archive(cmd.Context(), path.Base(organization), order)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		sent := &counted{Reader: body}
+		notes, err := writeOut(cmd, *out, func(w io.Writer) error {
+			_, err := readArchive(cmd, io.TeeReader(sent, w), func(*api.Envelope) error { return nil })
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		return t.Done(notes, "Wrote %s to %s.", bytesOf(sent.size), *out)
+	}
+	return cmd
+}
+
+func partsIn(cmd *cobra.Command, file string) (parts []string, err error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	_, err = readArchive(cmd, f, func(part *api.Envelope) error {
+		parts = append(parts, part.Part)
+		return nil
+	})
+	return parts, err
+}
+
+const slugUsage = "another slug, if the organization's own is taken in the new cluster"
+
+func newMoveImportCommand(t *target) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "import FILE", Short: "Upload an archive; if it is final, or a copy, the organization is here then", Args: Arguments(cobra.ExactArgs(1)),
+		Long:    "An archive that was made before the organization was frozen is uploaded and checked. Run the command again if it was interrupted.",
+		Example: "domicile move import final.archive --receipt acme.receipt",
+	}
+	slug := cmd.Flags().String("slug", "", slugUsage)
+	receipt := cmd.Flags().String("receipt", "", "`file` for the receipt of a final archive (default SLUG.receipt)")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, err := t.client()
+		if err != nil {
+			return err
+		}
+		c.forMany()
+		f, err := openOr(args[0], cmd.InOrStdin())
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		index, err := c.upload(cmd, f)
+		if err != nil {
+			return err
+		}
+		arrival, err := askAbout(cmd.Context(), c, api.Do.ImportArchive, "", api.Import{Index: index, Slug: *slug})
+		if err != nil {
+			return err
+		}
+		if arrival.Receipt != nil {
+			file := cmp.Or(*receipt, arrival.Slug+".receipt")
+			if err := WriteFile(cmd.Context(), file, func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
+				return fmt.Errorf("the organization has arrived, but its receipt was not written; run the command again: %w", err)
+			}
+			cmd.PrintErrf("Next, at the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
+		}
+		return t.printArrival(cmd, &arrival)
+	}
+	return cmd
+}

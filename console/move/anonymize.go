@@ -1,0 +1,59 @@
+package move
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/scim/schema"
+)
+
+// anonymize replaces what the records of a copy for tests say about people. It builds them anew, so a new field stays behind.
+func anonymize(fork *state.State, o *state.Organization) {
+	org := o.Record()
+	fork.PutOrganization(&directory.Organization{
+		ID: org.ID, Created: org.Created, Modified: org.Modified, Version: org.Version,
+		OrganizationFields: directory.OrganizationFields{
+			Slug: org.Slug, Name: org.Name, Profile: org.Profile, SCIM: org.SCIM, DeletePolicy: org.DeletePolicy, SignIn: org.SignIn, Phone: org.Phone,
+		},
+	})
+	for deleted := range o.DeletedUsers() {
+		fork.ForgetGrants(o, deleted.User.Number)
+	}
+	users, groups := schema.User(), schema.Group()
+	for _, old := range slices.Collect(o.AllUsers()) {
+		address, name := fmt.Sprintf("user-%d@%s.invalid", old.Number, org.Slug), fmt.Sprint("User ", old.Number)
+		user := &directory.User{
+			ID: old.ID, Number: old.Number, Source: old.Source, Active: old.Active, Created: old.Created, Modified: old.Modified, Version: old.Version,
+			UserName: address, UserNameKey: address, DisplayName: name, Emails: []string{address},
+		}
+		user.Keep(string(schema.Encode(users, schema.Object{
+			"userName": address, "displayName": name, "active": old.Active, "emails": []any{schema.Object{"value": address, "primary": true}},
+		})))
+		o.PutUser(old, user)
+	}
+	for _, old := range slices.Collect(o.AllGroups()) {
+		name := withoutAddress(old.DisplayName, fmt.Sprint("Group ", old.Number))
+		o.PutGroup(old, &directory.Group{
+			ID: old.ID, Number: old.Number, Source: old.Source, Former: old.Former, Created: old.Created, Modified: old.Modified, Version: old.Version,
+			DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: string(schema.Encode(groups, schema.Object{"displayName": name})),
+		})
+	}
+	for i, old := range slices.Collect(o.KeptTeamsFromName("")) {
+		name := withoutAddress(old.Name, fmt.Sprint("Team ", i+1))
+		o.PutTeam(&directory.Team{
+			ID: old.ID, Created: old.Created, Modified: old.Modified, Version: old.Version,
+			TeamFields: directory.TeamFields{Name: name}, NameKey: directory.Fold(name),
+		})
+	}
+}
+
+// withoutAddress keeps the name of a group or team, by which rules and people find it, unless it is that of a mailing list.
+func withoutAddress(name, instead string) string {
+	if strings.Contains(name, "@") {
+		return instead
+	}
+	return name
+}

@@ -1,0 +1,112 @@
+package move
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// format is the version of envelopes and of what they hold. Released versions stay readable: see TestArchive_golden.
+const format = 1
+
+// index is the last envelope of an archive.
+type index struct {
+	From    api.Destination `json:"from"`
+	Made    time.Time       `json:"made"`
+	Level   uint64          `json:"level"`  // of the ledger, which decides the formats of records
+	Frozen  uint64          `json:"frozen"` // see directory.Move; 0: the archive is not final
+	Copy    bool            `json:"copy"`
+	Parts   []byte          `json:"parts"` // their ids, in order
+	Secrets []secret        `json:"secrets"`
+	Tasks   []api.MoveTask  `json:"tasks"`
+}
+
+// secret travels beside the records, which keep their bytes: so a part changes only if its records do.
+type secret struct {
+	Row    string `json:"row"`
+	Field  string `json:"field"`
+	Sealed []byte `json:"sealed"`
+	Text   string `json:"text"`
+}
+
+// receipt says that the organization of a final archive has arrived.
+type receipt struct {
+	Frozen uint64 `json:"frozen"`
+	Slug   string `json:"slug"`
+}
+
+var encoding = base64.RawURLEncoding
+
+func nameOf(c *directory.Cluster) string { return c.Region.ID + "/" + c.ID }
+
+// label is what an envelope says in clear text, as associated data.
+func label(e *api.Envelope) []byte {
+	return fmt.Appendf(nil, "%d %q %q %q %q %q %q", e.Format, e.Kind, e.Organization, e.For, e.FromKey, e.ToKey, e.Part)
+}
+
+// sender makes envelopes about one organization for one cluster.
+type sender struct {
+	blank api.Envelope
+	box   *seal.Box
+}
+
+func (s *Service) sender(organization, ownKey string, to *directory.Cluster) (sender, error) {
+	box, err := s.Keyring.Shared(s.Identity, ownKey, to.Key)
+	return sender{api.Envelope{Format: format, Organization: organization, For: nameOf(to), FromKey: ownKey, ToKey: to.Key}, box}, err
+}
+
+func (s sender) seal(kind, part string, content []byte) *api.Envelope {
+	e := s.blank
+	e.Kind, e.Part = kind, part
+	e.Data = encoding.EncodeToString(s.box.Seal(nil, content, label(&e)))
+	return &e
+}
+
+func (s sender) sealJSON(kind string, value any) (*api.Envelope, error) {
+	content, err := json.Marshal(value)
+	return s.seal(kind, "", content), err
+}
+
+// open returns what an envelope of a kind holds, or says why this cluster cannot read it.
+func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
+	here := s.here()
+	switch {
+	case e.Format > format:
+		return nil, conflict("the archive is from a newer release; upgrade this cluster first")
+	case e.Format < 1 || e.Kind != kind:
+		return nil, directory.Errorf(directory.KindInvalid, "", "this is not the %s of an archive", kind)
+	case e.For != nameOf(&here):
+		return nil, conflict("this was made for %s, and this cluster is %s", e.For, nameOf(&here))
+	}
+	box, err := s.Keyring.Shared(s.Identity, e.ToKey, e.FromKey)
+	if errors.Is(err, seal.ErrUnknownKey) {
+		return nil, conflict("this was made for a key that is not in the key ring; request the move again")
+	}
+	sealed, malformed := encoding.DecodeString(e.Data)
+	if err != nil || malformed != nil {
+		return nil, damaged()
+	}
+	content, err := box.Open(nil, sealed, label(e))
+	if err != nil {
+		return nil, damaged()
+	}
+	return content, nil
+}
+
+func (s *Service) openJSON(e *api.Envelope, kind string, value any) error {
+	content, err := s.open(e, kind)
+	if err == nil && json.Unmarshal(content, value) != nil {
+		return damaged()
+	}
+	return err
+}
+
+func damaged() error {
+	return directory.Errorf(directory.KindInvalid, "", "the file is damaged or was changed; make it again")
+}

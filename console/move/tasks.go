@@ -1,0 +1,44 @@
+package move
+
+import (
+	"cmp"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// tasks lists what somebody has to do after an organization has moved from one cluster to another.
+func tasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
+	add := func(needed bool, who, what, value string) {
+		if needed {
+			all = append(all, api.MoveTask{Who: who, What: what, Value: value})
+		}
+	}
+	id, scope := o.Record().ID, scopeOf(from, to)
+	abroad, syncs := scope&state.WithTokens == 0, o.Record().SCIM == directory.SCIMActive
+	add(from.URL == to.URL, "operator", "Route this address to the new cluster.", to.SCIMBase(id))
+	add(true, "operator", "Let applications sign people in at the new cluster, and read its events.", to.Origin()+directory.PathIssuer)
+	add(syncs && from.URL != to.URL, "owner", "Enter the new SCIM address at the identity provider.", to.SCIMBase(id))
+	for token := range o.TokensOf(directory.TokenBearer, "") {
+		add(abroad, "owner", "Create this SCIM token again, and enter it at the identity provider.", token.Name)
+	}
+	for client := range o.SCIMClients() {
+		add(abroad, "owner", "Create this OAuth client again, and enter it at the identity provider.", client.Name)
+	}
+	for c := range o.Connections() {
+		add(from.RedirectURI(c) != to.RedirectURI(c), "owner", "Add this redirect URI at the identity provider, before the move.", to.RedirectURI(c))
+		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.", to.BackchannelURI(c.ID))
+		add(c.AuthMethod == directory.AuthPrivateKey, "owner", "Give the identity provider the key or certificate of the new cluster.", to.ClientKeysURI())
+	}
+	for key := range view.KeysOf(id) {
+		add(abroad && key.Kind == directory.KeyOfProgram, "owner", "Create this API key again.", key.Name)
+	}
+	for webhook := range view.WebhooksOf(id) {
+		add(abroad, "owner", "Restart this webhook if its receiver may get data from the new region.", cmp.Or(webhook.Name, webhook.URL))
+	}
+	add(state.Invitations.Count(o) > 0, "owner", "Send open invitations again.", "")
+	add(scope&state.WithPasskeys == 0 && o.CredentialsCount() > 0, "people", "Set up passkeys and recovery codes again.", "")
+	add(true, "people", "Sign in again.", to.LoginURL)
+	return all
+}

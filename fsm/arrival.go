@@ -1,0 +1,132 @@
+package fsm
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"slices"
+	"strings"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/feed"
+	"domicile/fsm/state"
+)
+
+func stagePart(tx *applying, p *command.StagePart) (command.Result, *directory.Error) {
+	if tx.absent() != nil { // a repeated import; its index gets the answer
+		return command.Result{}, nil
+	}
+	_, again := tx.state.Part(tx.organizationID, p.ID)
+	if !again && (state.ArchiveParts.Count(tx.state) >= directory.MaxWaitingParts || tx.state.WaitingBytes()+len(p.Content) > directory.MaxWaitingBytes) {
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d MiB of archives may wait; finish or discard one first", directory.MaxWaitingBytes>>20)
+	}
+	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
+		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveLife,
+	})
+	return tx.changed(tx.now), nil
+}
+
+func dropParts(tx *applying, _ *command.DropParts) (command.Result, *directory.Error) {
+	return command.Result{Changed: tx.state.DropParts(tx.organizationID)}, nil
+}
+
+// arrivals are what the audit logs call each kind.
+var arrivals = map[directory.ArrivalKind]string{
+	directory.ArrivalMoved: "organization.arrived", directory.ArrivalCopied: "organization.copied", directory.ArrivalRestored: "organization.restored",
+}
+
+func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) {
+	a, refusal := tx.staged(p.Parts)
+	if refusal != nil {
+		return command.Result{}, refusal
+	}
+	o := a.Organization // in no view yet, so its records may still change
+	o.Record().Slug = cmp.Or(p.Slug, o.Record().Slug)
+	if refusal := tx.fits(a, p.Why); refusal != nil {
+		return command.Result{}, refusal
+	}
+	tx.seq = tx.state.Adopt(a)
+	for _, secret := range tx.state.Secrets(o) {
+		if i := slices.IndexFunc(p.Secrets, func(s command.Resealed) bool { return bytes.Equal(s.Old, *secret.Sealed) }); i >= 0 {
+			*secret.Sealed = p.Secrets[i].New
+		}
+	}
+	feed.TellArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
+	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
+		if webhook.Cursor == (directory.EventPosition{}) { // it has missed nothing; any other position asks for a snapshot
+			webhook.Cursor = o.EventsBefore(0)
+		}
+	}
+	for _, address := range append([]string{o.Record().RootEmail}, o.Record().BreakGlass...) {
+		if held, has := o.Credentials(address); address != "" && (!has || len(held.Passkeys) == 0) {
+			tx.message(directory.Message{Kind: directory.MessageSetup, Subject: address})
+		}
+	}
+	if p.Why == directory.ArrivalMoved {
+		state.Moves.Put(tx.state, &directory.Move{
+			Organization: tx.organizationID, State: directory.MoveArrived, Other: p.From, Frozen: p.Frozen, Modified: tx.now, Version: tx.seq,
+		})
+	}
+	tx.tellOfCluster(arrivals[p.Why], o, &p.From)
+	return tx.changed(o.Record().Created), nil
+}
+
+// absent refuses to make an organization that is there.
+func (tx *applying) absent() *directory.Error {
+	if _, there := tx.state.Organization(tx.organizationID); there {
+		return directory.Errorf(directory.KindConflict, "id", "organization %s exists", tx.organizationID)
+	}
+	return nil
+}
+
+// staged reads the command's organization from its parts.
+func (tx *applying) staged(ids []directory.PartID) (*state.Arrival, *directory.Error) {
+	if refusal := tx.absent(); refusal != nil {
+		return nil, refusal
+	}
+	var parts []io.Reader
+	size := 0
+	for _, id := range ids {
+		if part, ok := tx.state.Part(tx.organizationID, id); ok {
+			parts, size = append(parts, strings.NewReader(part.Content)), size+len(part.Content)
+		}
+	}
+	switch {
+	case len(parts) < len(ids):
+		return nil, directory.Errorf(directory.KindConflict, "", "%d of %d parts of the archive are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
+	case size > directory.MaxArchiveBytes:
+		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive has at most %d MiB", directory.MaxArchiveBytes>>20)
+	}
+	a, err := state.ReadArchive(io.MultiReader(parts...), tx.organizationID, tx.state.Level())
+	if err != nil { // whose words may differ between releases, and results must not
+		return nil, directory.Errorf(directory.KindInvalid, "", "the parts are not an archive of this organization")
+	}
+	return a, nil
+}
+
+// fits refuses an organization that needs what the region lacks, or what somebody else has.
+func (tx *applying) fits(a *state.Arrival, why directory.ArrivalKind) *directory.Error {
+	if arrivals[why] == "" {
+		return directory.Errorf(directory.KindInvalid, "", "there is no kind of arrival %d", why)
+	}
+	if refusal := tx.state.Move(tx.organizationID).Refusal(); refusal != nil && why != directory.ArrivalMoved {
+		return refusal
+	}
+	fields := command.OrganizationFields(a.Record().OrganizationFields)
+	if refusal := namesFree(tx, &fields); refusal != nil {
+		return refusal
+	}
+	if tx.state.Clashes(a) {
+		return directory.Errorf(directory.KindConflict, "", "another organization uses the same client of an identity provider, or the same credential")
+	}
+	for _, role := range usedRoles(a.Organization) {
+		if !tx.state.HasRole(role) {
+			return directory.Errorf(directory.KindConflict, "", "the organization uses the role %q; create it in this cluster first", role)
+		}
+	}
+	if !tx.state.Settings().HasPlan(fields.Plan) {
+		return directory.Errorf(directory.KindConflict, "", "the organization has the plan %q; create it in this cluster first", fields.Plan)
+	}
+	return nil
+}

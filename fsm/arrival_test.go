@@ -1,0 +1,154 @@
+package fsm
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/fsm/wire"
+	"domicile/internal/seal"
+)
+
+// lived returns a region of the newest level after a random history.
+func lived(t testing.TB, seed uint64, entries int) (*FSM, *world) {
+	f, w := newFSM(t), newWorld(seed)
+	w.level, w.connects, w.without = command.MaxLevel, seed%2 == 1, map[command.Kind]bool{command.KindDeleteOrganization: true}
+	for i := range entries {
+		data, _ := w.entry(f.View())
+		apply(t, f, uint64(i+1), data)
+	}
+	return f, w
+}
+
+func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
+	t.Helper()
+	var archive bytes.Buffer
+	if err := view.Archive(&archive, o, state.Whole); err != nil {
+		t.Fatal(err)
+	}
+	return archive.Bytes()
+}
+
+// arriving is what makes an organization of an archive.
+func arriving(archive []byte) []command.Payload {
+	return []command.Payload{&command.StagePart{Content: string(archive)}, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}}}
+}
+
+// framesOf returns the frames of an archive, each with its tag in front.
+func framesOf(archive []byte) (frames []string) {
+	for r := wire.NewReader(string(archive)); r.Len() > 0; {
+		frames = append(frames, fmt.Sprint(r.Uint(), " ", r.Text()))
+	}
+	return frames
+}
+
+// Whatever an organization has, it has again after it was deleted and has arrived, byte for byte; and a node that starts from a snapshot at any
+// step goes on like the others.
+func TestArrive_isWhatLeft(t *testing.T) {
+	for seed := range uint64(8) {
+		f, w := lived(t, seed, 200)
+		twin := reborn(t, f)
+		step := func(data []byte) []command.Result {
+			apply(t, twin, 1, data)
+			results := apply(t, f, 1, data)
+			if err := f.View().Check(); err != nil || f.View().Digest() != twin.View().Digest() {
+				t.Fatalf("seed %d: the twins differ, or %v", seed, err)
+			}
+			return results
+		}
+		do := func(id directory.OrganizationID, payloads ...command.Payload) {
+			for _, p := range payloads {
+				c := command.Command{RequestID: seal.NewRequestID(), Deadline: f.View().At(), Organization: id, Payload: p}
+				entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()}}
+				if refusal := step(entry.Encode())[0].Error; refusal != nil {
+					t.Fatalf("seed %d: %s: %v", seed, p.Kind(), refusal)
+				}
+				twin = reborn(t, twin)
+			}
+		}
+		for _, named := range slices.Collect(f.View().Organizations()) {
+			id, plan := named.Record().ID, cmp.Or(named.Record().Plan, "p")
+			do("", &command.PutSettings{ExpectVersion: f.View().Settings().Version, SettingsFields: command.SettingsFields{
+				Plans: []directory.Plan{{Name: plan}}, DefaultPlan: plan,
+			}})
+			before, _ := f.View().Organization(id)
+			archive := archiveOf(t, f.View(), before)
+			do(id, &command.DeleteOrganization{})
+			do(id, arriving(archive)...)
+			after, _ := f.View().Organization(id)
+			was, is := framesOf(archive), framesOf(archiveOf(t, f.View(), after))
+			is = slices.DeleteFunc(is, func(frame string) bool { return strings.Contains(frame, "organization.arrived") })
+			if !slices.Equal(was[2:len(was)-1], is[2:len(is)-1]) || fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
+				t.Errorf("seed %d: %s had %d frames, and has %d or others", seed, id, len(was), len(is))
+			}
+			restored, _ := twin.View().Organization(id)
+			for row := range restored.Events(directory.EventPosition{}) {
+				if row.Kind == directory.OrganizationDeleted {
+					t.Errorf("seed %d: after a snapshot, the feed of %s says that it is deleted", seed, id)
+				}
+			}
+		}
+		for range 40 {
+			data, _ := w.entry(f.View())
+			step(data)
+		}
+	}
+}
+
+// tryArrival has an archive arrive in an empty region.
+func tryArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
+	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
+	for _, p := range arriving(archive) {
+		result, view = DryRun(view, command.Command{Organization: id, Payload: p})
+	}
+	return result, view
+}
+
+// Anybody can make an archive. What it has of the region, such as a key of the operator, stays out.
+func TestArrive_takesOnlyTheOrganization(t *testing.T) {
+	s := state.New(home)
+	s.SetLevel(command.MaxLevel)
+	s.PutOrganization(&directory.Organization{ID: "acme"})
+	for i, owner := range []directory.OrganizationID{"", "other", "acme"} {
+		state.Keys.Put(s, &directory.Key{Organization: owner, Hash: directory.Hash{byte(i)}})
+	}
+	state.Roles.Put(s, &directory.Role{ID: "billing"})
+	var whole bytes.Buffer
+	if err := s.Publish().Snapshot(&whole); err != nil {
+		t.Fatal(err)
+	}
+	result, view := tryArrival(t, "acme", whole.Bytes())
+	if _, own := view.Key("acme", ""); result.Error != nil || !own || state.Keys.Count(view) != 1 || view.HasRole("billing") {
+		t.Errorf("%v; %d keys and %d roles arrived", result.Error, state.Keys.Count(view), state.Roles.Count(view))
+	}
+	if result, _ := tryArrival(t, "other", whole.Bytes()); directory.KindOf(result.Err()) != directory.KindInvalid {
+		t.Errorf("under another id: %v", result.Error)
+	}
+}
+
+func FuzzArrive(f *testing.F) {
+	for seed := range uint64(4) {
+		region, _ := lived(f, seed, 40)
+		for o := range region.View().Organizations() {
+			f.Add(string(o.Record().ID), archiveOf(f, region.View(), o))
+		}
+	}
+	f.Fuzz(func(t *testing.T, id string, archive []byte) {
+		_, view := tryArrival(t, directory.OrganizationID(id), archive)
+		if o, arrived := view.Organization(directory.OrganizationID(id)); arrived && view.CheckOrganization(o) == nil {
+			var snapshot bytes.Buffer
+			if err := view.Snapshot(&snapshot); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := state.Restore(&snapshot, home, command.MaxLevel); err != nil {
+				t.Errorf("no node could start after this arrival: %v", err)
+			}
+		}
+	})
+}

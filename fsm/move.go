@@ -1,0 +1,91 @@
+package fsm
+
+import (
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// moveSteps are the steps that a move can take, and what the audit logs call them.
+var moveSteps = map[[2]directory.MoveState]string{
+	{directory.MoveNone, directory.MoveRequested}:      "move.requested",
+	{directory.MoveArrived, directory.MoveRequested}:   "move.requested",
+	{directory.MoveRequested, directory.MoveConsented}: "move.consented",
+	{directory.MoveRequested, directory.MoveNone}:      "move.cancelled",
+	{directory.MoveConsented, directory.MoveNone}:      "move.cancelled",
+	{directory.MoveConsented, directory.MoveFrozen}:    "move.frozen",
+	{directory.MoveFrozen, directory.MoveConsented}:    "move.unfrozen",
+	{directory.MoveFrozen, directory.MoveLeft}:         directory.AuditOrganizationMoved,
+}
+
+// duringMove are the kinds that a move does not stop: its own, and the bookkeeping of jobs that serve all organizations.
+var duringMove = []command.Kind{
+	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
+	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified, command.KindRemindSecret,
+	command.KindCountAttempt,
+}
+
+// moving refuses writes to an organization that is frozen or has left.
+func (tx *applying) moving(kind command.Kind) *directory.Error {
+	if refusal := tx.state.Move(tx.organizationID).Refusal(); refusal != nil && !slices.Contains(duringMove, kind) {
+		return refusal
+	}
+	return nil
+}
+
+func stepMove(tx *applying, o *state.Organization, p *command.StepMove) (command.Result, *directory.Error) {
+	old := tx.state.Move(tx.organizationID)
+	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+		return command.Result{}, refusal
+	}
+	event, possible := moveSteps[[2]directory.MoveState{old.State, p.To}]
+	if !possible {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the move is %s and cannot become %s", old.State, p.To)
+	}
+	next := &directory.Move{Organization: tx.organizationID, State: p.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
+	switch p.To {
+	case directory.MoveNone:
+		state.Moves.Delete(tx.state, old)
+	case directory.MoveRequested:
+		next.Other = p.Destination
+		state.Moves.Put(tx.state, next)
+		tx.message(directory.Message{Kind: directory.MessageMove, Subject: next.Other.Region.Name})
+	case directory.MoveFrozen:
+		next.Frozen = tx.seq
+		state.Moves.Put(tx.state, next)
+	case directory.MoveLeft:
+		next.Frozen, next.Slug, next.NewSlug, next.Domains = old.Frozen, o.Record().Slug, p.Slug, o.Record().Domains
+		for connection := range o.Connections() {
+			next.Connections = append(next.Connections, connection.ID)
+		}
+		tx.state.Leave(o, next)
+	default:
+		state.Moves.Put(tx.state, next)
+	}
+	tx.tellOfCluster(event, o, &next.Other)
+	return tx.changed(tx.now), nil
+}
+
+func noteArchive(tx *applying, o *state.Organization, p *command.NoteArchive) (command.Result, *directory.Error) {
+	event := "archive.copied"
+	if !p.Copy {
+		event = "archive.taken"
+		move := tx.state.Move(tx.organizationID)
+		if refusal := move.Consent(); refusal != nil {
+			return command.Result{}, refusal
+		}
+		if move.Other != p.For {
+			return command.Result{}, directory.Errorf(directory.KindStale, "", "the move has another destination by now")
+		}
+	}
+	tx.tellOfCluster(event, o, &p.For)
+	return tx.changed(tx.now), nil
+}
+
+// tellOfCluster has the audit logs of the organization and of the region tell where its data goes, or comes from.
+func (tx *applying) tellOfCluster(event string, o *state.Organization, other *directory.Cluster) {
+	tx.tell(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
+	tx.ofCluster = true
+}

@@ -1,0 +1,46 @@
+package record
+
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+func Cluster(f wire.Fields, c *directory.Cluster) {
+	f.Part(func(f wire.Fields) {
+		wire.Text(f, &c.Region.ID)
+		wire.Text(f, &c.Region.Name)
+		wire.Text(f, &c.Region.URL)
+		wire.Text(f, &c.Region.LoginURL)
+		wire.Text(f, &c.ID)
+		wire.Text(f, &c.Key)
+	})
+}
+
+func Move(f wire.Fields, m *directory.Move) {
+	wire.Text(f, &m.Organization)
+	wire.Uint(f, &m.State)
+	Cluster(f, &m.Other)
+	wire.Uint(f, &m.Frozen)
+	wire.Int(f, &m.Modified)
+	wire.Uint(f, &m.Version)
+	wire.Text(f, &m.Slug)
+	wire.Text(f, &m.NewSlug)
+	wire.Texts(f, &m.Domains)
+	wire.Texts(f, &m.Connections)
+}
+
+func ArchivePart(f wire.Fields, p *directory.ArchivePart) {
+	wire.Text(f, &p.Organization)
+	f.Fixed(p.ID[:])
+	wire.Text(f, &p.Content)
+	wire.Int(f, &p.Expires)
+}
+
+func Tombstone(f wire.Fields, t *directory.Tombstone) {
+	wire.Text(f, &t.Organization)
+	wire.Int(f, &t.Arrived)
+	wire.Int(f, &t.Deleted)
+	wire.Steps(f, &t.Active)
+	wire.Steps(f, &t.Inactive)
+	wire.List(f, &t.Credentials, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
+}

@@ -1,0 +1,123 @@
+package state
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/record"
+	"domicile/fsm/tree"
+)
+
+// Both tables name organizations that are not in this cluster, so they declare no owner.
+var (
+	// Moves has the latest move of each organization.
+	Moves = declare(table[*directory.Move]{
+		frame: frameMove, fields: record.Move,
+		order:   func(a, b *directory.Move) bool { return a.Organization < b.Organization },
+		version: func(m *directory.Move) uint64 { return m.Version },
+		end: func(m *directory.Move) directory.Time {
+			if m.State != directory.MoveLeft {
+				return 0
+			}
+			return m.Modified + directory.ForwardingLife
+		},
+	})
+	// ArchiveParts wait for the command that makes an organization of them.
+	ArchiveParts = declare(table[*directory.ArchivePart]{
+		frame: frameArchivePart, fields: record.ArchivePart,
+		order: func(a, b *directory.ArchivePart) bool {
+			return a.Organization < b.Organization || a.Organization == b.Organization && bytes.Compare(a.ID[:], b.ID[:]) < 0
+		},
+		end:  func(p *directory.ArchivePart) directory.Time { return p.Expires },
+		most: directory.MaxWaitingParts,
+	})
+)
+
+var noMove = new(directory.Move) // never changes
+
+// Move returns the latest move of an organization; it is never nil.
+func (t *tables) Move(id directory.OrganizationID) *directory.Move {
+	if Moves.Count(t) > 0 { // every command asks
+		if move, ok := Moves.get(t, &directory.Move{Organization: id}); ok {
+			return move
+		}
+	}
+	return noMove
+}
+
+// Frozen counts the organizations that take no writes because they are being moved.
+func (t *tables) Frozen() int {
+	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
+}
+
+// Left finds an organization that has left by its id, slug, domain or connection, unless one that is here has that name.
+func (t *tables) Left(name string) (*directory.Move, bool) {
+	_, id := t.Organization(directory.OrganizationID(name))
+	_, slug := t.OrganizationBySlug(name)
+	_, domain := t.OrganizationByDomain(name)
+	if id || slug || domain {
+		return nil, false
+	}
+	for m := range Moves.all(t) {
+		named := string(m.Organization) == name || m.Slug == name || slices.Contains(m.Domains, name) ||
+			slices.Contains(m.Connections, directory.ConnectionID(name))
+		if named && m.State == directory.MoveLeft {
+			return m, true
+		}
+	}
+	return nil, false
+}
+
+// Leave removes an organization that is elsewhere now. Its API keys and webhooks stay, so that its applications learn where it is.
+func (s *State) Leave(o *Organization, move *directory.Move) {
+	keys, webhooks := slices.Collect(s.KeysOf(o.record.ID)), slices.Collect(s.WebhooksOf(o.record.ID))
+	s.DeleteOrganization(o)
+	Moves.Put(s, move)
+	for _, key := range keys {
+		if key.Kind == directory.KeyOfProgram {
+			Keys.Put(s, key)
+		}
+	}
+	for _, webhook := range webhooks {
+		if !webhook.Paused {
+			Webhooks.Put(s, webhook)
+		}
+	}
+}
+
+// abandon removes what the tables of the region have of an organization.
+func (s *State) abandon(id directory.OrganizationID) {
+	for t := range tablesIn(regionParts) {
+		t.abandon(s, id)
+	}
+	Moves.Delete(s, &directory.Move{Organization: id})
+}
+
+// Part finds a part of an organization's archive.
+func (t *tables) Part(organization directory.OrganizationID, id directory.PartID) (*directory.ArchivePart, bool) {
+	return ArchiveParts.get(t, &directory.ArchivePart{Organization: organization, ID: id})
+}
+
+// PartsOf iterates over the parts that wait for an organization.
+func (t *tables) PartsOf(id directory.OrganizationID) iter.Seq[*directory.ArchivePart] {
+	return tree.While(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}), func(p *directory.ArchivePart) bool { return p.Organization == id })
+}
+
+// WaitingBytes is the size of all parts that wait.
+func (t *tables) WaitingBytes() (size int) {
+	for part := range ArchiveParts.all(t) {
+		size += len(part.Content)
+	}
+	return size
+}
+
+// DropParts discards the parts that wait for an organization, and reports whether there were any.
+func (s *State) DropParts(id directory.OrganizationID) bool {
+	parts := slices.Collect(s.PartsOf(id))
+	for _, part := range parts {
+		ArchiveParts.Delete(s, part)
+	}
+	return len(parts) > 0
+}

@@ -1,0 +1,45 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+
+	"github.com/gin-gonic/gin"
+
+	"domicile/fsm/directory"
+	"domicile/internal/ui"
+)
+
+// unlessMoved is a handler of a page where somebody says whose they are. If that organization has left, they learn where it is now. A link leads
+// there, not a redirect: nothing that they typed or that a provider sent goes to another region.
+func (a *server) unlessMoved(next handler) handler {
+	return func(c *gin.Context) error {
+		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
+			return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
+		}
+		if move, left := a.Console.Left(c.Request.Context(), whose(c)); left {
+			return a.showMoved(c, move)
+		}
+		return next(c)
+	}
+}
+
+// whose returns the most exact of the names that a request has for an organization.
+func whose(c *gin.Context) string {
+	form := c.Request.Form
+	return cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), typedSlug(form.Get("organization")),
+		directory.EmailDomain(typedAddress(form.Get("email"))))
+}
+
+func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
+	link := move.Other.Region.LoginURL + "/" + url.PathEscape(move.NewSlug)
+	if len(move.Connections) == 0 {
+		link = move.Other.Region.Origin() + a.localLink(move.NewSlug, "")
+	}
+	return a.show(c, http.StatusMisdirectedRequest, ui.Message{
+		Frame: a.frame("Your organization has moved"), Tone: ui.ToneNotice, Heading: "Your organization has moved",
+		Text: "It is now hosted in %s.", Values: []any{move.Other.Region.Name}, Advice: "Sign in there, and update your bookmarks.",
+		Action: "Go to sign-in", Link: link,
+	})
+}

@@ -1,0 +1,98 @@
+package api
+
+import "time"
+
+// MoveOperations take an organization to another cluster. The first ones are for the cluster that it leaves, the others for the one where it arrives.
+type MoveOperations struct {
+	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
+	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
+	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner or a key of the organization can, not the operator."`
+	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Possible unless the organization is frozen."`
+	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Stop the writes of an organization, so that the next archive is final" is:"refuses=409"`
+	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Let a frozen organization take writes again" is:"refuses=409" more:"Make sure first that it has not arrived in the other cluster, and that nobody will import its final archive."`
+	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Get the archive of an organization, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"One envelope in each line: the parts, and then the index. Without the index, the archive is incomplete."`
+	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete an organization here, given the receipt of the cluster where it arrived" is:"after-move refuses=409"`
+
+	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get what another cluster needs to move an organization here"`
+	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload a part of an archive" is:"large refuses=409"`
+	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the uploaded parts of an organization's archives"`
+	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the uploaded parts of an organization's archives"`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Make an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was made before the organization was frozen is only checked. Repeating the request returns a receipt again."`
+}
+
+// Destination is a cluster that organizations can move to. Nothing in it is secret.
+type Destination struct {
+	Region   string `json:"region" is:"required length=63 text=slug"`
+	Name     string `json:"name" is:"required length=200 text=name" doc:"Of the region."`
+	Cluster  string `json:"cluster" is:"required length=128 text=word"`
+	URL      string `json:"url" is:"required length=2000 text=uri"`
+	LoginURL string `json:"login_url" is:"required length=2000 text=uri"`
+	Key      string `json:"public_key" is:"required length=64 text=word"`
+}
+
+// MoveStatus is the latest move of an organization.
+type MoveStatus struct {
+	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
+	Other    *Destination `json:"other,omitempty" doc:"Where it goes, or where it arrived from."`
+	Modified *time.Time   `json:"updated_at,omitempty" label:"since"`
+	Tasks    []MoveTask   `json:"tasks" doc:"What has to be done after the move; listed until the organization has left."`
+}
+
+// MoveTask is something that does not move by itself.
+type MoveTask struct {
+	Who   string `json:"who" is:"enum=operator|owner|people"`
+	What  string `json:"what"`
+	Value string `json:"value,omitempty" doc:"The new address, or what it is about."`
+}
+
+// MoveConsent names what an owner consents to.
+type MoveConsent struct {
+	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"id of the region that the organization may move to" doc:"The id of the region that the organization may move to."`
+}
+
+// ArchiveOrder says which archive is wanted.
+type ArchiveOrder struct {
+	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"Parts to leave out, because the other cluster has them."`
+	CopyFor *Destination `json:"copy_for,omitempty" doc:"Makes a copy for this test region: without secrets, webhooks, logs, and people's names and addresses."`
+}
+
+// Envelope is a line of an archive, or a receipt. Only the two clusters can read or change it.
+type Envelope struct {
+	_            struct{} `is:"open" doc:"Pass it on unchanged."`
+	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the format."`
+	Kind         string   `json:"kind" is:"length=32 text=exact" doc:"part, index or receipt."`
+	Organization string   `json:"organization" is:"length=128 text=exact"`
+	For          string   `json:"for" is:"length=200 text=exact" doc:"Region and cluster."`
+	FromKey      string   `json:"from_key" is:"length=64 text=exact"`
+	ToKey        string   `json:"to_key" is:"length=64 text=exact"`
+	Part         string   `json:"part,omitempty" is:"length=22 text=exact" doc:"The id of a part."`
+	Data         string   `json:"data" is:"length=1000000 text=exact"`
+}
+
+// Kinds of envelopes.
+const (
+	EnvelopePart    = "part"
+	EnvelopeIndex   = "index"
+	EnvelopeReceipt = "receipt"
+)
+
+// ArchiveParts are those that a cluster has of an organization.
+type ArchiveParts struct {
+	Parts []string `json:"parts"`
+}
+
+// Import asks for an organization to be made of its parts.
+type Import struct {
+	Index Envelope `json:"index" is:"required"`
+	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"Another slug, if its own is taken here."`
+}
+
+// Arrival is what came of an import.
+type Arrival struct {
+	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"checked: the archive is not final, and the organization would fit."`
+	ID      string     `json:"id"`
+	Slug    string     `json:"slug"`
+	Users   int        `json:"users"`
+	Tasks   []MoveTask `json:"tasks"`
+	Receipt *Envelope  `json:"receipt,omitempty" doc:"With moved: for the cluster that the organization comes from."`
+}

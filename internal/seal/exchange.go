@@ -1,0 +1,54 @@
+package seal
+
+import (
+	"crypto/ecdh"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+)
+
+// ErrPublicKey says that a text is not the public key of a cluster.
+var ErrPublicKey = errors.New("not the public key of a cluster")
+
+// PublicKey returns the X25519 key with which other clusters encrypt for this one. It follows from the active root key.
+func (k *Keyring) PublicKey(id Identity) string { return publicOf(exchangeKey(k.keys[k.active], id)) }
+
+// Shared returns the Box that this cluster shares with one other, and with nobody who carries messages between them. own is a PublicKey of
+// this cluster, also one from before a rotation. Errors: ErrUnknownKey, ErrPublicKey.
+func (k *Keyring) Shared(id Identity, own, other string) (*Box, error) {
+	raw, malformed := base64.RawURLEncoding.Strict().DecodeString(other)
+	public, err := ecdh.X25519().NewPublicKey(raw)
+	if malformed != nil || err != nil {
+		return nil, ErrPublicKey
+	}
+	for _, root := range k.keys {
+		private := exchangeKey(root, id)
+		if publicOf(private) != own {
+			continue
+		}
+		secret, err := private.ECDH(public)
+		if err != nil {
+			return nil, ErrPublicKey
+		}
+		extracted, err := hkdf.Extract(sha256.New, secret, nil)
+		if err != nil {
+			return nil, err
+		}
+		key := [keySize]byte(extracted)
+		return newKeyring(idOf(key), map[keyID][keySize]byte{idOf(key): key}).Box("exchange", min(own, other), max(own, other)), nil
+	}
+	return nil, ErrUnknownKey
+}
+
+func exchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
+	key, err := ecdh.X25519().NewPrivateKey(expand(root[:], string(joinParts("domicile exchange", id.Region, id.Cluster)), keySize))
+	if err != nil {
+		panic(err) // any 32 bytes are a key
+	}
+	return key
+}
+
+func publicOf(key *ecdh.PrivateKey) string {
+	return base64.RawURLEncoding.EncodeToString(key.PublicKey().Bytes())
+}
