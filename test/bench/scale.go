@@ -24,6 +24,7 @@ const (
 	largeWalk    = "everybody by cursor"
 	largeMemory  = "memory"
 	largeRestart = "restart"
+	largeMove    = "move"
 )
 
 const (
@@ -36,11 +37,10 @@ func largeNames() []string {
 	for _, row := range largeRows {
 		names = append(names, large+row.name)
 	}
-	return append(names, large+largeWalk, large+largeRestart)
+	return append(names, large+largeWalk, large+largeRestart, large+largeMove)
 }
 
-// measureScale fills a fresh region, weighs it, asks what is asked of large directories, kills every node and waits for the
-// first acknowledged write.
+// measureScale fills a fresh region, weighs it, asks what is asked of large directories, restarts it and moves it.
 func measureScale(ctx context.Context, w io.Writer, s settings, dir string) error {
 	p, err := startProduct(ctx, s.binary, filepath.Join(dir, "scale"), 100)
 	if p != nil {
@@ -83,9 +83,19 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 		}
 		fmt.Fprintf(w, "%s: %d users on %d pages of 1,000 in %s\n", largeWalk, users, pages, time.Since(began).Round(time.Millisecond))
 	}
-	if !s.wants(large + largeRestart) {
-		return nil
+	if s.wants(large + largeRestart) {
+		if err := measureRestart(ctx, w, p, s); err != nil {
+			return err
+		}
 	}
+	if s.wants(large + largeMove) {
+		return measureMove(ctx, w, p, filepath.Join(dir, "destination"))
+	}
+	return nil
+}
+
+// measureRestart kills every node and waits for the first acknowledged write.
+func measureRestart(ctx context.Context, w io.Writer, p *product, s settings) error {
 	if err := p.Close(); err != nil {
 		return err
 	}

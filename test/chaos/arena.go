@@ -12,6 +12,7 @@ import (
 // arena is the two regions: one is struck, the other must not notice.
 type arena struct {
 	settings
+	network  *network
 	rng      *rand.Rand
 	struck   *side
 	other    *side
@@ -27,11 +28,11 @@ func openArena(ctx context.Context, s settings) (*arena, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &arena{settings: s, rng: random(s.seed, "strikes", 0)}
-	if a.struck, err = openSide(ctx, n, s, "us"); err != nil {
+	a := &arena{settings: s, network: n, rng: random(s.seed, "strikes", 0)}
+	if a.struck, err = openSide(ctx, n, s, "us", "us"); err != nil {
 		return nil, err
 	}
-	if a.other, err = openSide(ctx, n, s, "eu"); err != nil {
+	if a.other, err = openSide(ctx, n, s, "eu", "eu"); err != nil {
 		return nil, errors.Join(err, a.struck.region.Close())
 	}
 	loading, stop := context.WithCancel(ctx)
@@ -50,6 +51,11 @@ func openArena(ctx context.Context, s settings) (*arena, error) {
 		return nil, errors.Join(err, a.close())
 	}
 	return a, nil
+}
+
+// openCluster starts one more cluster of the region that is struck.
+func (a *arena) openCluster(ctx context.Context) (*side, error) {
+	return openSide(ctx, a.network, a.settings, a.struck.region.ID, fmt.Sprint("cluster", a.network.links))
 }
 
 func (a *arena) close() error {
@@ -126,7 +132,7 @@ func (a *arena) strike(ctx context.Context, n nemesis) row {
 	}
 	var trials []*trial
 	for len(trials) < n.trials && r.err == nil {
-		t := &trial{side: a.struck, rng: a.rng}
+		t := &trial{side: a.struck, rng: a.rng, openCluster: a.openCluster}
 		trials = append(trials, t)
 		r.err = a.try(ctx, n, t)
 	}

@@ -218,7 +218,7 @@ func (r regionFacts) apply(e *api.Event) error {
 		r[e.Organization] = facts{}
 	}
 	err := r[e.Organization].apply(e)
-	if e.Type == "organization.deleted" { // with all that was in it
+	if e.Type == "organization.deleted" || e.Type == "organization.moved" { // with all that was in it
 		delete(r, e.Organization)
 	}
 	return err

@@ -46,6 +46,10 @@ func nemeses(kills int) []nemesis {
 		{name: "leader SIGTERM", goal: handover, limit: gateGap, trials: 10, short: 5, do: handOver},
 		{name: "rolling SIGTERM", goal: handover, limit: gateGap, trials: 3, short: 2, do: rolling},
 		{name: "an organization restored, leader SIGKILL", limit: gateGap, trials: 3, short: 1, do: recoverOrganization},
+		{name: "an organization moved, both leaders SIGKILL", limit: gateGap, trials: 3, short: 1, do: moveOrganization},
+		{name: "backup target hangs", limit: gateGap, trials: 1, short: 1, do: hangBackups},
+		{name: "backup target full", limit: gateGap, trials: 1, short: 1, do: fillBackups},
+		{name: "backup target loses its files", limit: gateGap, trials: 1, short: 1, do: loseBackups},
 		{name: "all SIGKILL", limit: 30 * second, everyone: true, trials: 3, short: 1, do: killAll},
 		{name: "leader disk fails", goal: goal{worst: second}, limit: gateGap, trials: 5, short: 2, do: failDisk},
 		{name: "all SIGKILL, all peer addresses change", limit: 30 * second, everyone: true, trials: 3, short: 1, do: moveAll},
@@ -61,6 +65,8 @@ type trial struct {
 	open     time.Time // when the span that is measured now began; zero: none is
 	measured []span    // whose longest gap is reported beside the goal; the whole trial is judged by the limit
 	ended    time.Time
+
+	openCluster func(context.Context) (*side, error)
 }
 
 // strike excuses a place and begins to measure. It comes just before the deed.

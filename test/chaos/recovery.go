@@ -38,13 +38,22 @@ func recoverOrganization(ctx context.Context, t *trial) error {
 	}
 	back := make(chan error, 1)
 	go func() { back <- bringBack(ctx, r, helper, o.Slug, name) }()
-	if err := rest(ctx, 300*time.Millisecond); err != nil {
+	if err := awaitParts(ctx, r.At(helper), o, back); err != nil {
 		return err
 	}
 	t.strike(leader, vanishes)
 	err = errors.Join(leader.node.Kill(), t.succeeded(ctx, leader), <-back)
 	t.observed()
-	return errors.Join(err, isWhole(ctx, o, helper))
+	return errors.Join(err, isWhole(ctx, o, helper, recovered))
+}
+
+// awaitParts waits until an organization is on its way back.
+func awaitParts(ctx context.Context, at region.API, o region.Organization, back chan error) (err error) {
+	var staged api.ArchiveParts
+	for err == nil && len(staged.Parts) == 0 && len(back) == 0 {
+		err = at.Do(ctx, http.MethodGet, "/archive-parts/"+o.ID, nil, &staged)
+	}
+	return err
 }
 
 // populated makes an organization of many people.
@@ -97,15 +106,15 @@ func bringBack(ctx context.Context, r *region.Region, node *region.Node, slug, b
 }
 
 // isWhole asks as the identity provider does, with the token from before: everybody is there once.
-func isWhole(ctx context.Context, o region.Organization, node *region.Node) error {
+func isWhole(ctx context.Context, o region.Organization, node *region.Node, people int) error {
 	var list struct {
 		Total int `json:"totalResults"`
 	}
 	if err := o.At(node).Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {
 		return err
 	}
-	if list.Total != recovered {
-		return fmt.Errorf("the organization came back with %d of %d people", list.Total, recovered)
+	if list.Total != people {
+		return fmt.Errorf("the organization has %d of %d people", list.Total, people)
 	}
 	return nil
 }

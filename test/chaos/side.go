@@ -36,15 +36,15 @@ type side struct {
 // organizationsPerSide spreads the load of a region.
 const organizationsPerSide = 2
 
-// openSide starts a region, each node in a namespace of its own.
-func openSide(ctx context.Context, n *network, s settings, id string) (*side, error) {
+// openSide starts a cluster of a region, each node in a namespace of its own.
+func openSide(ctx context.Context, n *network, s settings, id, name string) (*side, error) {
 	backups, err := os.MkdirTemp("/dev/shm", "domicile-backups-") // a node refuses its own disk
 	if err != nil {
 		return nil, err
 	}
 	o := region.Options{
-		Binary: s.binary, Dir: filepath.Join(s.dir, id), ID: id, Size: 3,
-		Launcher: func(node int) []string { return launcher(hostName(id, node)) },
+		Binary: s.binary, Dir: filepath.Join(s.dir, name), ID: id, Size: 3,
+		Launcher: func(node int) []string { return launcher(hostName(name, node)) },
 		Configure: func(_ int, c *config.Config) {
 			c.DataDir = filepath.Join(filepath.Dir(c.DataDir), diskDir, "data")
 			c.Applications.AllowPrivate = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
@@ -56,13 +56,13 @@ func openSide(ctx context.Context, n *network, s settings, id string) (*side, er
 		},
 	}
 	for node := range o.Size {
-		host, err := n.addHost(hostName(id, node))
+		host, err := n.addHost(hostName(name, node))
 		if err != nil {
 			return nil, err
 		}
 		o.Hosts = append(o.Hosts, host)
 	}
-	hook, err := newReceiver(n, s, id)
+	hook, err := newReceiver(n, s, name)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func newSide(r *region.Region, dir string) (*side, error) {
 		s.places = append(s.places, newPlace(i, node))
 	}
 	var err error
-	s.score, err = newScore(filepath.Join(dir, "history-"+r.ID))
+	s.score, err = newScore(filepath.Join(dir, "history-"+filepath.Base(r.Dir)))
 	return s, err
 }
 

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/test/region"
+)
+
+// measureMove moves the large organization to a second cluster on the same machine while its identity provider writes.
+func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error {
+	if p.AwaitReady(ctx) != nil || p.AwaitLevel(ctx, command.MaxLevel) != nil {
+		_, err := fmt.Fprintln(w, "move: not measured, because the region is not ready at the newest level")
+		return err
+	}
+	r, err := region.Start(ctx, region.Options{Binary: p.Binary, Dir: dir})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }()
+	there, err := (&product{Region: r}).others(ctx)
+	if err = errors.Join(err, p.AgreeOnMove(ctx, p.org, r)); err != nil {
+		return err
+	}
+	provider := others{func() error { return p.createAtEither(ctx, r) }}
+	began, own := time.Now(), wait{}
+	beside := there.during(func() { own = provider.during(func() { err = p.MoveOrganization(ctx, p.org, r, 0) }) })
+	if err := errors.Join(err, own.err, beside.err); err != nil {
+		return fmt.Errorf("%s: %w", largeMove, err)
+	}
+	_, err = fmt.Fprintf(w, "moved to another cluster in %.0f s: its writes waited %.1f s, those of others there %.1f s; %d MiB resident there\n",
+		time.Since(began).Seconds(), own.worst.Seconds(), beside.worst.Seconds(), residentOf(r.Nodes[0].PID())>>20)
+	return err
+}
+
+// createAtEither creates a user in whichever cluster takes the organization's writes.
+func (p *product) createAtEither(ctx context.Context, other *region.Region) (err error) {
+	user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("moving-", p.unique.Add(1))}
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
+		for _, node := range []*region.Node{p.Nodes[0], other.Nodes[0]} {
+			if err = p.org.At(node).Do(ctx, http.MethodPost, "/Users", user, nil); err == nil {
+				return nil
+			}
+		}
+	}
+	return err
+}

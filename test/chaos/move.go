@@ -1,0 +1,109 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"domicile/internal/api"
+	"domicile/test/region"
+)
+
+// moveOrganization moves an organization to a second cluster of the region while its identity provider writes. The leaders of both clusters are
+// killed while it is frozen. Every write is there once afterwards, and nobody else may notice.
+func moveOrganization(ctx context.Context, t *trial) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	second, err := t.openCluster(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, second.close()) }()
+	from, to := t.side.region, second.region
+	o, err := populated(ctx, from, from.Nodes[0], fmt.Sprintf("moving-%d", time.Now().UnixMicro()))
+	if err == nil {
+		err = from.AgreeOnMove(ctx, o, to)
+	}
+	if err != nil {
+		return err
+	}
+	t.observe()
+	created := 0
+	work, working := errgroup.WithContext(ctx)
+	work.Go(func() (err error) {
+		created, err = provisionThroughout(working, o, from, to)
+		return err
+	})
+	work.Go(func() error { return killWhenFrozen(working, t, o, second) })
+	work.Go(func() error {
+		return until(working, func(try int) error { return from.MoveOrganization(working, o, to, try%len(to.Nodes)) })
+	})
+	if err := work.Wait(); err != nil {
+		return err
+	}
+	t.observed()
+	for _, node := range to.Nodes {
+		if node.PID() == 0 {
+			err = errors.Join(err, to.Launch(ctx, node))
+		}
+		var all api.Organizations
+		if err = errors.Join(err, isWhole(ctx, o, node, recovered+created), to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
+			err = errors.Join(err, fmt.Errorf("%d organizations arrived", len(all.Organizations)))
+		}
+	}
+	return err
+}
+
+// killWhenFrozen kills the leaders of both clusters in the last step of a move.
+func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second *side) error {
+	old, err := t.side.leader(ctx)
+	if err != nil {
+		return err
+	}
+	next, err := second.leader(ctx)
+	if err != nil {
+		return err
+	}
+	for move := (api.MoveStatus{State: "consented"}); move.State == "consented"; {
+		if err := t.side.region.Admin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil, &move); err != nil {
+			return err
+		}
+	}
+	_ = rest(ctx, time.Duration(t.rng.IntN(100))*time.Millisecond) // so that trials meet each of its requests
+	t.strike(old, vanishes)
+	return errors.Join(old.node.Kill(), next.node.Kill(), t.succeeded(ctx, old))
+}
+
+// provisionThroughout creates users at whichever node takes them, until the new cluster has taken some, and counts them.
+func provisionThroughout(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
+	nodes := slices.Concat(from.Nodes, to.Nodes)
+	for there := 0; there < 10 && err == nil; created++ {
+		user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("meanwhile-", created)}
+		err = until(ctx, func(try int) error {
+			node := nodes[try%len(nodes)]
+			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIM(node)+"/Users", o.Token, "application/scim+json", user)
+			if status != http.StatusCreated && status != http.StatusConflict { // which follows an answer that was lost
+				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
+			}
+			if slices.Contains(to.Nodes, node) {
+				there++
+			}
+			return nil
+		})
+	}
+	return created, err
+}
+
+// until tries something again and again, for as long as ctx lasts.
+func until(ctx context.Context, do func(try int) error) error {
+	for try := 0; ; try++ {
+		if err := do(try); err == nil || rest(ctx, 20*time.Millisecond) != nil {
+			return err
+		}
+	}
+}
