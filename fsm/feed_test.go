@@ -252,3 +252,14 @@ func TestFeed_isTheState_seldom(t *testing.T) {
 		}
 	}
 }
+
+// A snapshot for applications needs nothing of what the writer notes: a node that has just started gives the same.
+func TestFeed_snapshotAfterRestart(t *testing.T) {
+	f, _ := lived(t, 0, 100)
+	for restarted := range reborn(t, f).View().Organizations() {
+		o, _ := f.View().Organization(restarted.Record().ID)
+		if got, want := feed.Snapshot(restarted, 0), feed.Snapshot(o, 0); len(got) != len(want) || len(got) == 0 {
+			t.Errorf("%d rows after a restart, %d before", len(got), len(want))
+		}
+	}
+}

@@ -354,7 +354,7 @@ func (t *telling) access(numbers []directory.Number, after []*state.Person) {
 			t.compare(before, after)
 		}
 	}
-	if place, people := t.organization.PlaceOfJoined(); len(people) > 0 {
+	if place, people := t.changes.PlaceOfJoined(t.organization); len(people) > 0 {
 		changes = append(changes, accessChange{kind: directory.TeamMemberAdded, team: place.Team, role: place.Role, joined: people})
 	}
 	slices.SortStableFunc(changes, accessChange.compare)

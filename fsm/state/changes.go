@@ -219,8 +219,8 @@ func (o *Organization) leadsToItsTeam(n directory.Number) bool {
 }
 
 // PlaceOfJoined returns the place that people have because they Joined, and who has it. Those who were touched otherwise are left out.
-func (o *Organization) PlaceOfJoined() (place TeamRole, people []directory.Number) {
-	group, ok := o.GroupByNumber(o.changes.Joined.Group)
+func (c *Changes) PlaceOfJoined(o *Organization) (place TeamRole, people []directory.Number) {
+	group, ok := o.GroupByNumber(c.Joined.Group)
 	if !ok {
 		return place, nil
 	}
@@ -230,8 +230,8 @@ func (o *Organization) PlaceOfJoined() (place TeamRole, people []directory.Numbe
 	if place.Team == "" {
 		return place, nil
 	}
-	return place, slices.DeleteFunc(o.Led(o.changes.Joined.Members), func(member directory.Number) bool {
-		_, touched := o.changes.People[member]
+	return place, slices.DeleteFunc(o.Led(c.Joined.Members), func(member directory.Number) bool {
+		_, touched := c.People[member]
 		return touched
 	})
 }
