@@ -21,7 +21,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: No node of region {{ $labels.region }} can be scraped, so nobody knows how it is.
+          summary: No node{{ with $labels.region }} of region {{ . }}{{ end }} can be scraped, so nobody knows how it is.
       - alert: DomicileQuiet
         expr: max by (region) (domicile_cluster_quiet) == 1
         for: 15m
@@ -82,7 +82,9 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests in region {{ $labels.region }} fail."
       - alert: DomicileSignInFault
-        expr: sum by (region) (increase(domicile_signins_total{outcome="internal"}[15m])) > 0
+        expr: >-
+          sum by (region) (increase(domicile_signins_total{outcome="internal"}[15m])) > 0
+          or sum by (region) (increase(domicile_local_signins_total{outcome="internal"}[15m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: Sign-ins in region {{ $labels.region }} failed on our side; the log has their references.
@@ -97,7 +99,11 @@ groups:
         annotations:
           summary: An identity provider refuses our client secret; the log of region {{ $labels.region }} names the connection.
       - alert: DomicileDutyFails
-        expr: sum by (region, duty) (increase(domicile_duty_runs_total{outcome="failed"}[30m])) > 2
+        # The second half is for jobs that run too seldom to fail three times in half an hour.
+        expr: >-
+          round(sum by (region, duty) (increase(domicile_duty_runs_total{outcome="failed"}[30m]))) > 2
+          or (round(sum by (region, duty) (increase(domicile_duty_runs_total{outcome="failed"}[3h]))) > 1
+          unless sum by (region, duty) (increase(domicile_duty_runs_total{outcome="ok"}[3h])) > 0)
         labels: {severity: ticket}
         annotations:
           summary: The leader of region {{ $labels.region }} fails at its job "{{ $labels.duty }}"; its log says why.
@@ -163,7 +169,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} serves nobody; its /readyz says why."
       - alert: DomicileLeaderUnstable
-        expr: increase(domicile_cluster_leader_changes_total[10m]) > 3
+        # increase extrapolates: without round, the three changes of a rolling restart count as a little more than three.
+        expr: round(increase(domicile_cluster_leader_changes_total[10m])) > 3
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} saw {{ $value }} leaders in ten minutes: network, disk, or starved of CPU."

@@ -104,3 +104,233 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, region: us}
             exp_annotations: {summary: "Region us was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end."}
+
+  # From here on, what is in region us or on node us-1 is in trouble. Region eu and node us-2 come close, and must raise no alert.
+  - name: the scrape job is missing
+    interval: 1m
+    alert_rule_test:
+      - {eval_time: 4m, alertname: DomicileNothingScraped}
+      - {eval_time: 6m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, job: domicile},
+          exp_annotations: {summary: "No node can be scraped, so nobody knows how it is."}}]}
+
+  - name: a new node does not catch up; an eighth one needs no vote
+    interval: 1m
+    input_series:
+      - {series: 'up{job="domicile", region="us", instance="us-1"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="us", instance="us-2"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="us", instance="us-3"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-1"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-2"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-3"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-4"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-5"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-6"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-7"}', values: "1x15"}
+      - {series: 'up{job="domicile", region="eu", instance="eu-8"}', values: "1x15"}
+      - {series: 'domicile_cluster_voters{region="us"}', values: "2x15"}
+      - {series: 'domicile_cluster_voters{region="eu"}', values: "7x15"}
+      - {series: 'domicile_cluster_nonvoters{region="us"}', values: "1x15"}
+      - {series: 'domicile_cluster_nonvoters{region="eu"}', values: "1x15"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: DomicileVoterMissing}
+      - {eval_time: 11m, alertname: DomicileVoterMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Region us has 2 voters, fewer than nodes that are scraped."}}]}
+      - {eval_time: 9m, alertname: DomicileLearnerStuck}
+      - {eval_time: 11m, alertname: DomicileLearnerStuck, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "A node of region us does not catch up, so it gets no vote."}}]}
+
+  - name: a node stands still; one of a busy region is half a minute behind
+    interval: 1m
+    input_series:
+      - {series: 'domicile_cluster_seq{region="us", instance="leader"}', values: "5000+600x15"}
+      - {series: 'domicile_cluster_seq{region="eu", instance="leader"}', values: "5000+10000x15"}
+      - {series: 'domicile_cluster_seq{region="us", instance="follower"}', values: "5000x15"}
+      - {series: 'domicile_cluster_seq{region="eu", instance="follower"}', values: "0+10000x15"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: DomicileNodeLags, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "A node of region us is more than a minute of writes behind."}}]}
+
+  - name: backups stop
+    interval: 1m
+    input_series:
+      - {series: 'domicile_cluster_last_backup_timestamp_seconds{region="us"}', values: "0x200"}
+      - {series: 'domicile_cluster_last_backup_timestamp_seconds{region="eu"}', values: "0x59 3600x59 7200x59 10800x59"}
+      - {series: 'domicile_backup_proven_timestamp_seconds{region="us", instance="leader"}', values: "0x200"}
+      - {series: 'domicile_backup_proven_timestamp_seconds{region="eu", instance="leader"}', values: "0x59 3600x59 7200x59 10800x59"}
+      - {series: 'domicile_backup_proven_timestamp_seconds{region="eu", instance="follower"}', values: "0x200"}
+    alert_rule_test:
+      - {eval_time: 2h55m, alertname: DomicileBackupMissing}
+      - {eval_time: 3h5m, alertname: DomicileBackupMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Region us had no backup for three hours, or none at all."}}]}
+      - {eval_time: 2h55m, alertname: DomicileBackupNotProven}
+      - {eval_time: 3h5m, alertname: DomicileBackupNotProven, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Region us has not proven a scheduled backup for three hours."}}]}
+
+  - name: 2 % are slow or fail, against 0.5 %
+    interval: 1m
+    input_series:
+      - {series: 'domicile_cluster_propose_seconds_bucket{region="us", le="0.5"}', values: "0+980x15"}
+      - {series: 'domicile_cluster_propose_seconds_bucket{region="eu", le="0.5"}', values: "0+995x15"}
+      - {series: 'domicile_cluster_propose_seconds_bucket{region="us", le="1"}', values: "0+1000x15"}
+      - {series: 'domicile_cluster_propose_seconds_bucket{region="eu", le="1"}', values: "0+1000x15"}
+      - {series: 'domicile_cluster_propose_seconds_bucket{region="us", le="+Inf"}', values: "0+1000x15"}
+      - {series: 'domicile_cluster_propose_seconds_bucket{region="eu", le="+Inf"}', values: "0+1000x15"}
+      - {series: 'domicile_storage_append_seconds_bucket{instance="us-1", le="0.05"}', values: "0+980x15"}
+      - {series: 'domicile_storage_append_seconds_bucket{instance="us-2", le="0.05"}', values: "0+995x15"}
+      - {series: 'domicile_storage_append_seconds_bucket{instance="us-1", le="0.1"}', values: "0+1000x15"}
+      - {series: 'domicile_storage_append_seconds_bucket{instance="us-2", le="0.1"}', values: "0+1000x15"}
+      - {series: 'domicile_storage_append_seconds_bucket{instance="us-1", le="+Inf"}', values: "0+1000x15"}
+      - {series: 'domicile_storage_append_seconds_bucket{instance="us-2", le="+Inf"}', values: "0+1000x15"}
+      - {series: 'domicile_http_requests_total{region="us", status="5xx"}', values: "0+20x15"}
+      - {series: 'domicile_http_requests_total{region="eu", status="5xx"}', values: "0+5x15"}
+      - {series: 'domicile_http_requests_total{region="us", status="4xx"}', values: "0+980x15"}
+      - {series: 'domicile_http_requests_total{region="eu", status="4xx"}', values: "0+995x15"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: DomicileSlowWrites, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Writes in region us take 750ms at the 99th percentile."}}]}
+      - {eval_time: 15m, alertname: DomicileSlowDisk, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "us-1 appends to its log in 75ms at the 99th percentile."}}]}
+      - {eval_time: 4m, alertname: DomicileFailingRequests}
+      - {eval_time: 15m, alertname: DomicileFailingRequests, exp_alerts: [{exp_labels: {severity: page, region: us},
+          exp_annotations: {summary: "2% of the requests in region us fail."}}]}
+
+  - name: trouble with sign-ins
+    interval: 1m
+    input_series:
+      - {series: 'domicile_signins_total{region="us", outcome="internal"}', values: "0x4 1x70"}
+      - {series: 'domicile_signins_total{region="eu", outcome="internal"}', values: "1x75"}
+      - {series: 'domicile_signins_total{region="us", outcome="client_secret_refused"}', values: "0x4 1x70"}
+      - {series: 'domicile_signins_total{region="eu", outcome="client_secret_refused"}', values: "1x75"}
+      - {series: 'domicile_signins_total{region="eu", outcome="ok"}', values: "0+9x75"}
+      - {series: 'domicile_local_signins_total{region="us", outcome="internal"}', values: "0x39 1x35"}
+      - {series: 'domicile_local_signins_total{region="eu", outcome="internal"}', values: "1x75"}
+      - {series: 'domicile_oidc_endpoints_moved_total{region="us"}', values: "0x4 1x70"}
+      - {series: 'domicile_oidc_endpoints_moved_total{region="eu"}', values: "1x75"}
+      - {series: 'domicile_oidc_previous_secret_total{region="us"}', values: "0x4 1x70"}
+      - {series: 'domicile_oidc_previous_secret_total{region="eu"}', values: "1x75"}
+      - {series: 'domicile_oidc_client_secret_expires_in_seconds{region="us", connection="c1"}', values: "1123200x10"}
+      - {series: 'domicile_oidc_client_secret_expires_in_seconds{region="eu", connection="c1"}', values: "1296000x10"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: DomicileSignInFault, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references."}}]}
+      - {eval_time: 30m, alertname: DomicileSignInFault}
+      - {eval_time: 45m, alertname: DomicileSignInFault, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references."}}]}
+      - {eval_time: 10m, alertname: DomicileClientSecretRefused, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "An identity provider refuses our client secret; the log of region us names the connection."}}]}
+      - {eval_time: 10m, alertname: DomicileProviderMoved, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "An identity provider of region us says that its endpoints are on other hosts now; client secrets go there. See domicile provider list."}}]}
+      - {eval_time: 10m, alertname: DomicilePreviousSecretUsed, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "An identity provider takes the previous client secret only; the log of region us names the connection."}}]}
+      - {eval_time: 10m, alertname: DomicileClientSecretExpires, exp_alerts: [{exp_labels: {severity: ticket, region: us, connection: c1},
+          exp_annotations: {summary: "The client secret of connection c1 in region us expires in 13d 0h 0m 0s."}}]}
+
+  - name: a frequent job fails
+    interval: 1m
+    input_series:
+      - {series: 'domicile_duty_runs_total{region="us", duty="backup", outcome="failed"}', values: "1x4 4x10"}
+      - {series: 'domicile_duty_runs_total{region="eu", duty="backup", outcome="failed"}', values: "1x4 3x10"}
+      - {series: 'domicile_duty_runs_total{region="us", duty="backup", outcome="ok"}', values: "1+1x15"}
+      - {series: 'domicile_duty_runs_total{region="eu", duty="backup", outcome="ok"}', values: "1+1x15"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: backup},
+          exp_annotations: {summary: 'The leader of region us fails at its job "backup"; its log says why.'}}]}
+
+  - name: an hourly job fails every time
+    interval: 1m
+    input_series:
+      - {series: 'domicile_duty_runs_total{region="us", duty="secret reminders", outcome="failed"}', values: "1x59 2x59 3x59"}
+    alert_rule_test:
+      - {eval_time: 90m, alertname: DomicileDutyFails}
+      - {eval_time: 150m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: secret reminders},
+          exp_annotations: {summary: 'The leader of region us fails at its job "secret reminders"; its log says why.'}}]}
+
+  - name: mails, logouts and webhooks wait
+    interval: 1m
+    input_series:
+      - {series: 'domicile_errand_oldest_seconds{region="us", kind="logout"}', values: "660x15"}
+      - {series: 'domicile_errand_oldest_seconds{region="eu", kind="logout"}', values: "540x15"}
+      - {series: 'domicile_errand_oldest_seconds{region="us", kind="domain_lost"}', values: "18000x15"}
+      - {series: 'domicile_errand_oldest_seconds{region="eu", kind="domain_lost"}', values: "10800x15"}
+      - {series: 'domicile_errands_waiting{region="us", kind="logout"}', values: "10001x15"}
+      - {series: 'domicile_errands_waiting{region="eu", kind="logout"}', values: "10000x15"}
+      - {series: 'domicile_webhook_refused_seconds{region="us", webhook="w1"}', values: "960x15"}
+      - {series: 'domicile_webhook_refused_seconds{region="eu", webhook="w1"}', values: "840x15"}
+      - {series: 'domicile_mails_total{region="us", outcome="failed"}', values: "0x4 4x10"}
+      - {series: 'domicile_mails_total{region="eu", outcome="failed"}', values: "0x4 2x10"}
+      - {series: 'domicile_mails_total{region="us", outcome="refused"}', values: "0x4 1x70"}
+      - {series: 'domicile_mails_total{region="eu", outcome="refused"}', values: "1x75"}
+      - {series: 'domicile_errands_total{region="us", kind="domain_lost", outcome="not_sent"}', values: "0x4 1x70"}
+      - {series: 'domicile_errands_total{region="eu", kind="logout", outcome="delivered"}', values: "0x4 1x70"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: DomicileLogoutsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "An application of region us has not taken a logout for 11m 0s; the leader's log names it."}}]}
+      - {eval_time: 10m, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "A mail of region us has been waiting for 5h 0m 0s; after two days it is dropped."}}]}
+      - {eval_time: 9m, alertname: DomicileErrandsPileUp}
+      - {eval_time: 11m, alertname: DomicileErrandsPileUp, exp_alerts: [{exp_labels: {severity: ticket, region: us, kind: logout},
+          exp_annotations: {summary: "10001 outbox messages (logout) of region us wait; from 100,000 on the oldest are dropped."}}]}
+      - {eval_time: 10m, alertname: DomicileWebhookRefuses, exp_alerts: [{exp_labels: {severity: ticket, region: us, webhook: w1},
+          exp_annotations: {summary: "Webhook w1 of region us has refused its next event for 16m 0s; domicile webhook get shows its answers."}}]}
+      - {eval_time: 10m, alertname: DomicileMailsFail, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "The mail server of region us takes no mails; the leader's log says why."}}]}
+      - {eval_time: 10m, alertname: DomicileMailsRefused, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "The mail server of region us refuses an address; the leader's log names the organization."}}]}
+      - {eval_time: 10m, alertname: DomicileDomainLost, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "An organization of region us lost a domain, so people in it cannot be led to their identity provider."}}]}
+
+  - name: four leaders, against the three of a rolling restart
+    interval: 45s
+    input_series:
+      - {series: 'domicile_cluster_leader_changes_total{instance="us-1"}', values: "1x9 5x10"}
+      - {series: 'domicile_cluster_leader_changes_total{instance="us-2"}', values: "1x9 4x10"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: DomicileLeaderUnstable, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "us-1 saw 4 leaders in ten minutes: network, disk, or starved of CPU."}}]}
+
+  - name: trouble on one node
+    interval: 1m
+    input_series:
+      - {series: 'domicile_cluster_ready{instance="us-1"}', values: "0x10"}
+      - {series: 'domicile_cluster_ready{instance="us-2"}', values: "1x7 0 1 1"}
+      - {series: 'domicile_storage_slow_calls_total{instance="us-1"}', values: "0x4 1x70"}
+      - {series: 'domicile_storage_slow_calls_total{instance="us-2"}', values: "1x75"}
+      - {series: 'domicile_storage_stalls_total{instance="us-1"}', values: "0x4 1x70"}
+      - {series: 'domicile_storage_stalls_total{instance="us-2"}', values: "1x4 0x70"}
+      - {series: 'domicile_cluster_queue_full_total{instance="us-1"}', values: "0x4 1x70"}
+      - {series: 'domicile_cluster_queue_full_total{instance="us-2"}', values: "1x75"}
+      - {series: 'domicile_cluster_refused_peers_total{instance="us-1"}', values: "0x4 6x10"}
+      - {series: 'domicile_cluster_refused_peers_total{instance="us-2"}', values: "0x4 4x10"}
+      - {series: 'domicile_log_lines_dropped_total{instance="us-1"}', values: "0x4 1x70"}
+      - {series: 'domicile_log_lines_dropped_total{instance="us-2"}', values: "1x75"}
+      - {series: 'domicile_cluster_clock_offset_seconds{instance="us-1"}', values: "-2x10"}
+      - {series: 'domicile_cluster_clock_offset_seconds{instance="us-2"}', values: "0.9x10"}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: DomicileNodeNotReady, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "us-1 serves nobody; its /readyz says why."}}]}
+      - {eval_time: 8m, alertname: DomicileDiskHangs, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "The disk of us-1 hangs for seconds."}}]}
+      - {eval_time: 8m, alertname: DomicileDiskStalled, exp_alerts: [{exp_labels: {severity: page, instance: us-1},
+          exp_annotations: {summary: "us-1 gave up on its disk."}}]}
+      - {eval_time: 8m, alertname: DomicileQueueFull, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "us-1 refused writes: more came than the region takes."}}]}
+      - {eval_time: 8m, alertname: DomicilePeersRefused, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "Somebody knocks at us-1 with a certificate of another region, cluster or node."}}]}
+      - {eval_time: 8m, alertname: DomicileLogLinesLost, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "The program that reads the log of us-1 is too slow, and lines are lost."}}]}
+      - {eval_time: 8m, alertname: DomicileClockSkew, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "The clock of us-1 and the leader's differ by 2s."}}]}
+      - {eval_time: 15m, alertname: DomicileQueueFull}
+
+  - name: certificates end
+    interval: 1m
+    input_series:
+      - {series: 'domicile_cluster_certificate_expiry_timestamp_seconds{instance="us-1"}', values: "2505600"}
+      - {series: 'domicile_cluster_certificate_expiry_timestamp_seconds{instance="us-2"}', values: "2678400"}
+      - {series: 'domicile_public_certificate_expiry_timestamp_seconds{instance="us-1"}', values: "518400"}
+      - {series: 'domicile_public_certificate_expiry_timestamp_seconds{instance="us-2"}', values: "691200"}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: DomicileCertificateEnds, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "The certificate of us-1 ends in 29d 0h 0m 0s."}}]}
+      - {eval_time: 0m, alertname: DomicilePublicCertificateEnds, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "The public certificate of us-1 ends in 6d 0h 0m 0s; a negative time is since when browsers refuse it."}}]}

@@ -81,7 +81,7 @@ func describe(registry *prometheus.Registry) map[string][]string {
 
 var (
 	metricName = regexp.MustCompile(`\b(?:domicile|go|process)_\w+`)
-	labelUse   = regexp.MustCompile(`(\w+)=~?"|by \(([^)]*)\)`)
+	labelUse   = regexp.MustCompile(`(\w+)(?:=~?|![=~])"|by \(([^)]*)\)`)
 )
 
 // checkQuery checks that a query asks for metrics that there are, by labels that they or the scrape job give them.
@@ -107,7 +107,7 @@ func checkQuery(t *testing.T, place, query string, known map[string][]string) {
 	}
 }
 
-// The rules and the dashboard ask for what there is, and each alert is explained in docs/monitoring.md, which has no others.
+// The rules and the dashboard ask for what there is, and each alert is tested, and explained in docs/monitoring.md, which has no others.
 func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	known := measures(t)
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
@@ -141,6 +141,7 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 		}
 	}
 	checkExplained(t, alerts)
+	checkTested(t, alerts)
 
 	var dashboard struct {
 		Panels []struct {
@@ -167,16 +168,49 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	}
 }
 
-// checkExplained compares the alerts with the table of docs/monitoring.md.
+// checkExplained compares the alerts with the table of docs/monitoring.md, whose rows have a meaning and what to do.
 func checkExplained(t *testing.T, alerts []string) {
 	t.Helper()
 	var explained []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `(Domicile\\w+)` \\|").FindAllStringSubmatch(string(read(t, "../../../docs/monitoring.md")), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(Domicile\\w+)` \\|(.*)\\|$").FindAllStringSubmatch(string(read(t, "../../../docs/monitoring.md")), -1) {
 		explained = append(explained, row[1])
+		if meaning, action, _ := strings.Cut(row[2], "|"); strings.TrimSpace(meaning) == "" || strings.TrimSpace(action) == "" {
+			t.Errorf("docs/monitoring.md does not say what %s means and what to do", row[1])
+		}
 	}
 	slices.Sort(alerts)
 	slices.Sort(explained)
 	if !slices.Equal(alerts, explained) {
 		t.Errorf("the rules have\n%v\ndocs/monitoring.md explains\n%v", alerts, explained)
+	}
+}
+
+// checkTested checks that each alert fires in a case for promtool, and that no case names another: a misspelt one is always quiet.
+func checkTested(t *testing.T, alerts []string) {
+	t.Helper()
+	var file struct {
+		Tests []struct {
+			Cases []struct {
+				Alert  string `yaml:"alertname"`
+				Firing []any  `yaml:"exp_alerts"`
+			} `yaml:"alert_rule_test"`
+		} `yaml:"tests"`
+	}
+	if err := yaml.Unmarshal(read(t, "../../../deploy/prometheus/rules_test.yaml"), &file); err != nil {
+		t.Fatal(err)
+	}
+	fired := make(map[string]int)
+	for _, test := range file.Tests {
+		for _, c := range test.Cases {
+			fired[c.Alert] += len(c.Firing)
+			if !slices.Contains(alerts, c.Alert) {
+				t.Errorf("rules_test.yaml names %s, which is no alert", c.Alert)
+			}
+		}
+	}
+	for _, alert := range alerts {
+		if fired[alert] == 0 {
+			t.Errorf("rules_test.yaml has no case in which %s fires", alert)
+		}
 	}
 }

@@ -8,29 +8,13 @@ import (
 	"time"
 )
 
-// The alerts page for what they name. promtool says so where it is installed (Debian's package prometheus); what it goes by is judged
-// everywhere.
+// The alerts fire for what they name, and for nothing else.
 func TestField_surroundings17_alertsNameTheirCause(t *testing.T) {
-	rules := string(read(t, "../../../deploy/prometheus/rules.yaml"))
-	for alert, words := range map[string]string{
-		"DomicileNoLeader":         "expr: max by (region) (domicile_cluster_has_leader) == 0\n",
-		"DomicileDiskNearlyFull":   "expr: domicile_storage_disk_free_bytes < 2 * domicile_storage_disk_limit_bytes\n",
-		"DomicileMemoryNearlyFull": "domicile_memory_limit_bytes",
-		"DomicileMajorityNotReady": "count by (region) (domicile_cluster_ready)",
-		"DomicileNothingScraped":   `max by (region) (up{job="domicile"}) == 0`,
-	} {
-		_, rule, known := strings.Cut(rules, "- alert: "+alert)
-		rule, _, _ = strings.Cut(rule, "- alert: ")
-		if !known || !strings.Contains(rule, words) {
-			t.Errorf("%s does not ask for %s", alert, words)
-		}
+	out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", "../../../deploy/prometheus/rules_test.yaml").CombinedOutput()
+	if errors.Is(err, exec.ErrNotFound) {
+		t.Fatal("promtool is not installed: run make promtool")
 	}
-	promtool, err := exec.LookPath("promtool")
 	if err != nil {
-		t.Log("promtool is not installed")
-		return
-	}
-	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", "../../../deploy/prometheus/rules_test.yaml").CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
 }
