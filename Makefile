@@ -5,9 +5,9 @@ BIN := bin/domicile
 # The go command is not asked for the commit: as root, as in `sudo make install`, it refuses another user's clone.
 COMMIT := $(shell test -e .git && git -c safe.directory='*' rev-parse HEAD 2>/dev/null)
 # One kind of build for tests, installation and packages, so that the build cache serves all: without C libraries, and without
-# the path of this directory, on which a package must not depend.
+# the path of this directory, on which a package must not depend. nomsgpack leaves out a format of gin that no route speaks.
 export CGO_ENABLED := 0
-export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath
+export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -tags=nomsgpack
 LDFLAGS := -X domicile/internal/release.commit=$(COMMIT)
 # Where `make install` puts things, and below which directory a package is put together.
 PREFIX ?= /usr/local
@@ -43,10 +43,10 @@ install-files:
 	chmod -R u=rwX,go=rX $(DESTDIR)$(PREFIX)/share/doc/domicile
 
 .PHONY: package
-package: ## make a .deb and an archive in bin/ (needs Debian's dpkg-deb); the same commit gives the same bytes
+package: ## make a .deb and an archive in bin/ (needs dpkg-deb and jq); the same commit gives the same bytes
 	@mkdir -p bin
 	$(GO) build -ldflags "-s -w $(LDFLAGS)" -o bin/package/domicile ./cmd/domicile
-	@ARCH=$$($(GO) env GOARCH) BIN=bin/package/domicile OUT=bin deploy/package/build.sh
+	@GO=$(GO) ARCH=$$($(GO) env GOARCH) BIN=bin/package/domicile OUT=bin deploy/package/build.sh
 
 .PHONY: package-check
 package-check: package ## install, upgrade and remove the .deb in a scratch root, and run what it installed
@@ -57,7 +57,7 @@ run: build ## run two regions, a demo identity provider and a mail sink here (do
 	$(BIN) dev $(ARGS)
 
 .PHONY: test
-test: browser strace lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 7 minutes)
+test: browser strace promtool lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 7 minutes)
 	$(GO) test -count=1 -timeout 20m ./...
 
 .PHONY: race
@@ -79,6 +79,14 @@ browser: ## install Debian's Chromium where it is missing (the browser tests nee
 .PHONY: strace
 strace: ## install Debian's strace where it is missing (it makes disks fail in tests)
 	@command -v strace >/dev/null || { apt-get update -qq && apt-get install -y -qq strace; }
+
+# Debian 12 has it only in the package of the server, which would be started: so that one is only unpacked.
+.PHONY: promtool
+promtool: ## install Debian's promtool where it is missing (it tests the alerts)
+	@command -v promtool >/dev/null || { set -e; apt-get update -qq; \
+	  if apt-cache show promtool 2>/dev/null | grep -q .; then apt-get install -y -qq promtool; else \
+	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq prometheus; \
+	  dpkg-deb -x prometheus_*.deb files; install files/usr/bin/promtool /usr/local/bin/; fi; }
 
 .PHONY: screenshots
 screenshots: build browser ## a picture of each page of the region that make run runs, in bin/screens

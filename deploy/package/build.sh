@@ -1,5 +1,5 @@
 #!/bin/bash
-# Makes a Debian package and an archive of the binary, the unit, its user, the example configuration and the manual.
+# Makes a Debian package and an archive of the binary, the unit, its user, the example configuration, the manual and the licences.
 # The same commit and the same Go release give the same bytes. Called by `make package`, which says ARCH (as Go names it), BIN and OUT.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -10,16 +10,21 @@ trap 'rm -rf "$stage"' EXIT
 umask 022
 
 version=$(sed -n 's/^const number = "v\(.*\)"$/\1/p' internal/release/release.go)
+deploy/package/parts.sh ./cmd/domicile "$BIN" "v$version" "$stage/parts"
 # What precedes a release sorts before it, by the time of the commit.
 [ "$version" = "${version%-dev}" ] || version=${version%-dev}~dev$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
 
-tree() { make --silent install-files BIN="$BIN" DESTDIR="$1" PREFIX="$2"; }
+tree() {
+    make --silent install-files BIN="$BIN" DESTDIR="$1" PREFIX="$2"
+    cp -R "$stage/parts/." "$1$2/share/doc/domicile/"
+}
 
 # The archive is unpacked over a prefix: tar -xzf FILE --strip-components=1 -C /usr/local
 name=domicile-$version-linux-$ARCH
 tree "$stage/archive" /usr/local
 mv "$stage/archive/usr/local" "$stage/$name"
-tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -c "$name" | gzip -n9 >"$OUT/$name.tar.gz"
+tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -c "$name" | gzip -n9 >"$OUT/$name.tar.gz" &
+archiving=$!
 
 deb=$stage/deb
 tree "$deb" /usr
@@ -41,4 +46,5 @@ Description: directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect)
  /usr/share/doc/domicile/docs/operations.md.
 CONTROL
 dpkg-deb --root-owner-group -Zgzip --build "$deb" "$OUT/domicile_${version}_$ARCH.deb" >/dev/null
+wait "$archiving"
 ls -1 "$OUT/$name.tar.gz" "$OUT/domicile_${version}_$ARCH.deb"

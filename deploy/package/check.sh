@@ -16,6 +16,21 @@ dpkg_in() { dpkg --root="$root" --force-script-chrootless --force-depends --log=
 commit=$(git -c safe.directory='*' rev-parse HEAD)
 runs() { (cd / && env -i "$1" --version | grep -q "^domicile version v.*(commit $commit") || fail "$1 does not run, or does not tell its commit"; }
 
+# credits PREFIX: every module that the binary itself names is in the list of parts, in the index, and has its licence.
+credits() {
+    local doc=$1/share/doc/domicile modules module file
+    modules=$(go version -m "$1/bin/domicile" | awk '$1 == "dep" { print $2 "@" $3 }' | sort)
+    jq -r '.components[] | select(.type == "library" and .name != "std") | "\(.name)@\(.version)"' "$doc/sbom.cdx.json" | sort |
+        diff - <(echo "$modules") || fail "the list of parts in $doc is not the binary's"
+    for module in $modules; do
+        grep -qF "$module: " "$doc/copyright" && compgen -G "$doc/licenses/${module%@*}/[LC]*" >/dev/null || fail "$doc has no licence of $module"
+    done
+    for file in std/{LICENSE,PATENTS} data/{unicode,public-suffix-list}.txt github.com/{coreos/go-oidc/v3/NOTICE,go-jose/go-jose/v4/json/LICENSE}; do
+        [ -s "$doc/licenses/$file" ] || fail "$doc has no licenses/$file"
+    done
+    [[ $modules != *ugorji* ]] || fail "the binary was built without the tag nomsgpack"
+}
+
 git -c safe.directory='*' archive HEAD internal/release/archive.txt | tar -xO | grep -q "^$commit" || fail "an archive of the source does not tell its commit"
 
 before=$(sha256sum "$deb" "$archive")
@@ -24,6 +39,7 @@ make --silent package >/dev/null
 
 dpkg_in --install "$deb"
 runs "$root/usr/bin/domicile"
+credits "$root/usr"
 for path in etc/domicile/domicile.yaml usr/lib/systemd/system/domicile.service usr/lib/sysusers.d/domicile.conf usr/share/doc/domicile/docs/operations.md; do
     [ -f "$root/$path" ] || fail "there is no /$path"
 done
@@ -42,5 +58,37 @@ dpkg_in --purge domicile
 mkdir "$root/local"
 tar -xzf "$archive" --strip-components=1 -C "$root/local"
 runs "$root/local/bin/domicile"
+credits "$root/local"
 grep -q "^ExecStart=/usr/local/bin/domicile " "$root/local/lib/systemd/system/domicile.service" || fail "the archive's unit starts another binary"
-echo "package: installs, upgrades and removes cleanly"
+
+# A program of made-up modules, from a module proxy that is a directory: only the one with an open licence passes.
+parts=$PWD/deploy/package/parts.sh
+PATH=$(go env GOROOT)/bin:$PATH
+export GOPROXY=file://$root/proxy GOMODCACHE=$root/modules GOSUMDB=off GOFLAGS="${GOFLAGS:-} -modcacherw"
+mkdir -p "$root"/made-up/{open,bare,closed,program}
+cd "$root/made-up"
+cp "$root/local/share/doc/domicile/licenses/github.com/gin-gonic/gin/LICENSE" open/
+echo "All rights reserved. Do not copy." >closed/LICENSE
+printf 'module program\ngo 1.26\n' >program/go.mod
+echo 'package main; func main() {}' >program/main.go
+git init -q
+for name in open bare closed; do
+    module=example.test/$name
+    mkdir -p "$root/proxy/$module/@v"
+    served=$root/proxy/$module/@v/v1.0.0
+    echo "package $name" >"$name/$name.go"
+    echo "module $module" | tee "$name/go.mod" >"$served.mod"
+    echo '{"Version": "v1.0.0"}' >"$served.info"
+    git add "$name"
+    git archive --prefix="$module@v1.0.0/" -o "$served.zip" "$(git write-tree):$name"
+    echo "require $module v1.0.0" >>program/go.mod
+    echo "package main; import _ \"$module\"" >"program/$name.go"
+done
+cd program
+said=$(go build -mod=mod 2>&1) || fail "$said"
+! "$parts" . program v1.0.0 out 2>"$root/said" || fail "modules without a licence pass"
+diff - <(grep '^parts: ' "$root/said") <<SAID || fail "other modules are refused than those without a licence: $(cat "$root/said")"
+parts: example.test/bare has no licence file
+parts: example.test/closed has a licence that is not accepted: unknown
+SAID
+echo "package: installs, upgrades and removes cleanly, and carries its licences"
