@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"domicile/internal/egress"
 	"domicile/internal/seal"
 )
 
@@ -53,7 +54,9 @@ type Config struct {
 	Exit   func(code int) // ends the process when the node cannot go on; default os.Exit
 	// Now is the clock that stamps deadlines and entries; default time.Now.
 	Now func() time.Time
-	// Dial opens a TCP connection to a peer's IP address and port; default net.Dialer. Tests put faults in between.
+	// Describe says what other nodes may know of this one, from a position on, in less than a MiB; nil: nothing.
+	Describe func(from int) ([]byte, error)
+	// Dial opens a TCP connection to a peer's IP address and port; default egress.Dial. Tests put faults in between.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Resolve looks the IP addresses of a peer's host name up; default the system's resolver.
 	Resolve func(ctx context.Context, host string) ([]string, error)
@@ -126,7 +129,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Dial == nil {
 		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
+			return egress.Dial(ctx, egress.ToPeer, "tcp", address)
 		}
 	}
 	if c.Resolve == nil {

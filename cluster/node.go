@@ -139,7 +139,8 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	})
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
 	n.storage, err = storage.Open(storage.Config{
-		Dir: config.DataDir, Keyring: config.Keyring, Identity: n.identity, OnStall: n.onStall, Stall: config.Timing.DiskStall,
+		Reseal: true,
+		Dir:    config.DataDir, Keyring: config.Keyring, Identity: n.identity, OnStall: n.onStall, Stall: config.Timing.DiskStall,
 		Restore:   func(in io.Reader) error { return n.memory().Restore(io.NopCloser(in)) },
 		OnFailure: n.onDiskFailure, Logger: n.logger, Settings: settings,
 	})

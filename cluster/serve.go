@@ -30,6 +30,7 @@ const (
 	callHandOver peer.Kind = 9  // hand leadership over → empty
 	callSilence  peer.Kind = 10 // how long has this member not been confirmed → nanoseconds
 	callSignOff  peer.Kind = 11 // this node serves nobody any more → empty
+	callDescribe peer.Kind = 12 // a position → what Config.Describe says
 )
 
 // session serves one peer's calls.
@@ -49,6 +50,7 @@ var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *
 	callJoin:     (*session).join,
 	callRemove:   (*session).remove,
 	callProgress: (*session).progress,
+	callDescribe: (*session).describe,
 	callHandOver: (*session).handOver,
 	callSilence:  (*session).silence,
 	callSignOff:  (*session).signOff,

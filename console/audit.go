@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/console/auditfile"
 	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -38,6 +39,21 @@ func (s *Service) saveAudit(ctx context.Context, at api.At, in api.AuditQuery) (
 		return api.Download{}, err
 	}
 	return sheetOf("audit.csv", ledger.Show(rows, log.show)), nil
+}
+
+// exportAudit returns a whole log as a file that can be verified. Errors: KindNotFound.
+func (s *Service) exportAudit(ctx context.Context, at api.At, _ api.None) (api.Download, error) {
+	_, newestFirst, err := s.auditRows(ctx, at, new(api.AuditQuery))
+	if err != nil {
+		return api.Download{}, err
+	}
+	rows := slices.Collect(newestFirst)
+	slices.Reverse(rows)
+	file, err := auditfile.Write(at.Organization, slices.Values(rows))
+	if err == nil {
+		file, err = s.deps.Operator.Sign(file)
+	}
+	return api.FileOf("audit.jsonl", file), err
 }
 
 // auditLog is the audit log of an organization, or of the region.

@@ -30,6 +30,7 @@ func (s *Service) Operations() []api.Bound {
 		do.PutSchema.By(s.putSchema), do.ListSchemas.By(s.listSchemas), do.GetSchema.By(s.getSchema), do.DeleteSchema.By(s.deleteSchema),
 		do.ListSyncLog.By(s.listSyncLog), do.GetSyncRow.By(s.getSyncRow), do.SaveSyncLog.By(s.saveSyncLog),
 		do.ListAudit.By(s.listAudit), do.SaveAudit.By(s.saveAudit), do.ListRegionAudit.By(s.listAudit), do.SaveRegionAudit.By(s.saveAudit),
+		do.ExportAudit.By(s.exportAudit), do.ExportRegionAudit.By(s.exportAudit),
 		do.InviteUser.By(s.inviteUser), do.SendInvitation.By(s.sendInvitation), do.ListUsers.By(s.listUsers), do.GetUser.By(s.getUser),
 		do.UpdateUser.By(s.updateUser), do.DeleteUser.By(s.deleteUser), do.ConvertUsers.By(s.convertUsers), do.RenameUsers.By(s.renameUsers),
 		do.ListDeletedUsers.By(s.listDeletedUsers), do.EraseUser.By(s.eraseUser), do.RestoreUser.By(s.restoreUser),

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"domicile/console/ledger"
+	"domicile/console/residency"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -14,8 +15,7 @@ import (
 // Operator is what the operator's commands and screens ask of the cluster. cluster.Node satisfies it; cmd hands it over.
 // Errors are *directory.Error where the caller can do something about them.
 type Operator interface {
-	// Survey lists the nodes of the region as the node that is asked knows them, each with its state.
-	Survey(ctx context.Context) []directory.Member
+	residency.Nodes
 	// HandOver makes another voter the leader, whichever node leads: a certain one, by id or by node name, or any for "".
 	HandOver(ctx context.Context, to string) error
 	// Remove takes a member, by id or by node name, out of the region; the actor is who wants it.

@@ -15,6 +15,7 @@ import (
 	"domicile/console/ledger"
 	"domicile/console/move"
 	"domicile/console/recovery"
+	"domicile/console/residency"
 	"domicile/console/webhook"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -91,7 +92,8 @@ func New(deps Deps) (*Service, error) {
 	}
 	recoveries := &recovery.Service{Ledger: books, Backups: deps.Backups, Take: s.Backup, Try: deps.Try, Now: deps.Now}
 	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Try: deps.Try, Now: deps.Now}
-	for _, operation := range slices.Concat(s.Operations(), recoveries.Operations(), moves.Operations(), deps.Others) {
+	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
+	for _, operation := range slices.Concat(s.Operations(), recoveries.Operations(), moves.Operations(), reports.Operations(), deps.Others) {
 		s.operations[operation.ID] = operation
 	}
 	return s, nil

@@ -36,6 +36,8 @@ proxy_protocol: false
 
 # The region's keys, the same on every node of the region (made by `domicile pki init`).
 keyring_file: /etc/domicile/keyring.json
+# Or, in its place, a program and its arguments that print them: [vault, kv, get, -field=ring, secret/domicile/us]
+keyring_command: []
 
 # Bearer token of the administration API. Without it the API refuses everybody.
 operator_token_file: /etc/domicile/operator-token

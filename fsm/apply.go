@@ -18,6 +18,7 @@ const maxDeadline = directory.Time(60_000_000)
 // applying is one command being applied, tx for short: the state, the command's header and what every rule needs.
 type applying struct {
 	state          *state.State
+	id             command.RequestID
 	seq            uint64
 	now            directory.Time
 	organizationID directory.OrganizationID
@@ -34,7 +35,7 @@ type applying struct {
 }
 
 func newApplying(s *state.State, c *command.Command) *applying {
-	tx := &applying{state: s, seq: s.NextSeq(), now: s.At(), organizationID: c.Organization, actor: c.Actor}
+	tx := &applying{state: s, id: c.RequestID, seq: s.NextSeq(), now: s.At(), organizationID: c.Organization, actor: c.Actor}
 	if c.Note != nil {
 		tx.request = c.Note.Request
 	}
@@ -132,6 +133,7 @@ var table = map[command.Kind]applyFunc{
 	command.KindStagePart:               on(stagePart),
 	command.KindDropParts:               on(dropParts),
 	command.KindArrive:                  on(arrive),
+	command.KindReseal:                  on(reseal),
 }
 
 // on makes an applyFunc of a function over one concrete payload.

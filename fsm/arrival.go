@@ -1,10 +1,8 @@
 package fsm
 
 import (
-	"bytes"
 	"cmp"
 	"io"
-	"slices"
 	"strings"
 
 	"domicile/fsm/command"
@@ -47,11 +45,7 @@ func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) 
 		return command.Result{}, refusal
 	}
 	tx.seq = tx.state.Adopt(a)
-	for _, secret := range tx.state.Secrets(o) {
-		if i := slices.IndexFunc(p.Secrets, func(s command.Resealed) bool { return bytes.Equal(s.Old, *secret.Sealed) }); i >= 0 {
-			*secret.Sealed = p.Secrets[i].New
-		}
-	}
+	tx.state.Reseal(tx.organizationID, p.Secrets)
 	feed.TellArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) { // it has missed nothing; any other position asks for a snapshot

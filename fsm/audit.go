@@ -38,14 +38,22 @@ func (tx *applying) audit() {
 	row.Seq, row.At, row.Actor = tx.seq, tx.now, tx.actor
 	o, refusal := tx.organization()
 	if refusal == nil {
-		o.AppendAudit(row.Fit())
+		o.AppendAudit(tx.linked(row.Fit(), o.LastAudit))
 	}
 	if tx.state.Level() >= command.SixthLevel && (refusal != nil || row.Event == eventCreated || tx.ofCluster) {
 		if row.Organization = tx.organizationID; row.Organization != "" && !tx.ofCluster {
 			row.Detail, row.Changes = "", nil
 		}
-		tx.state.AppendRegionAudit(row.Fit())
+		tx.state.AppendRegionAudit(tx.linked(row.Fit(), tx.state.LastRegionAudit))
 	}
+}
+
+// linked ties a row to the last one of its chain. Its salts come from the request id, which is random, shown to nobody, and soon forgotten.
+func (tx *applying) linked(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
+	if tx.state.Level() >= command.SeventhLevel {
+		row.Follow(last(row.Chain()), tx.id[:])
+	}
+	return row
 }
 
 // changes are fields and whether they changed.

@@ -24,7 +24,7 @@ var moveSteps = map[[2]directory.MoveState]string{
 var duringMove = []command.Kind{
 	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
 	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified, command.KindRemindSecret,
-	command.KindCountAttempt,
+	command.KindCountAttempt, command.KindReseal,
 }
 
 // moving refuses writes to an organization that is frozen or has left.

@@ -74,3 +74,9 @@ func noteBackup(tx *applying, p *command.NoteBackup) (command.Result, *directory
 	tx.tellByHand("backup.taken", fmt.Sprint(p.Seq), "")
 	return tx.changed(0), nil
 }
+
+func reseal(tx *applying, p *command.Reseal) (command.Result, *directory.Error) {
+	tx.state.Reseal(tx.organizationID, p.Secrets)
+	tx.tell("secrets.resealed", "", "")
+	return tx.changed(0), nil
+}

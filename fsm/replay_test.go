@@ -92,7 +92,7 @@ var replays = []replay{
 	{"replay_7", false, []string{"raise_level_7", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "replace_user", "delete_user", "erase_user"}},
 	{"replay_7_move", false, []string{ // it leaves, and comes back
 		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3", "step_move_4", "drop_parts", "stage_part", "arrive",
-		"create_user", "delete_organization",
+		"create_user", "put_connection", "reseal", "delete_organization",
 	}},
 }
 

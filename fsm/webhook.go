@@ -16,6 +16,9 @@ func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory
 	if refusal := asRefusal(next.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
+	if next.Organization == "" && next.WantsLogs() && tx.state.Level() < command.SeventhLevel {
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "types", "logs are an organization's: only its own webhooks get them")
+	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {
 		return command.Result{}, missing("organization", next.Organization)

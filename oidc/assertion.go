@@ -87,7 +87,7 @@ func certify(public *jose.JSONWebKey, signer crypto.Signer, region string, now t
 
 // SigningKeyPlace is where the private part of a signing key is sealed.
 func SigningKeyPlace(identity state.Identity, id string) seal.Place {
-	return seal.Place{Region: identity.Region, Cluster: identity.Cluster, Row: id, Field: "signing_key"}
+	return directory.SigningKeyRow(id).In(identity.Region, identity.Cluster, "")
 }
 
 // ClientKeys returns the JSON Web Key Set with which providers check our client assertions: public, the same on every node.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -107,6 +109,7 @@ func (l *Link) Where(id raft.ServerID) string { return l.book.where(id) }
 func (l *Link) Serve(onCall, onWatch func(Conn)) {
 	l.onCall, l.onWatch = onCall, onWatch
 	l.done.Go(l.accept)
+	l.done.Go(l.recheck)
 }
 
 func (l *Link) accept() {
@@ -155,6 +158,7 @@ func (l *Link) admit(conn net.Conn, admitted func()) {
 			return
 		}
 	}
+	proved(secure)
 	l.know(conn, from.ID)
 	l.Met(from)
 	l.book.called(from, conn.RemoteAddr())
@@ -336,6 +340,7 @@ func (l *Link) meet(ctx context.Context, protocol string, to Address, at string)
 		_ = tracked.Close()
 		return nil, fmt.Errorf("greet peer %s: %w", at, err)
 	}
+	proved(secure)
 	return secure, nil
 }
 
@@ -418,6 +423,9 @@ func (l *Link) Wait() { l.done.Wait() }
 type trackedConn struct {
 	net.Conn
 	link *Link
+
+	certificate atomic.Pointer[x509.Certificate] // of the other end; nil: not known yet
+	checked     *seal.Authorities                // that trust it; only for recheck
 }
 
 // Close implements net.Conn.

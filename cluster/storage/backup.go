@@ -81,6 +81,12 @@ func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader
 	return reader, nil
 }
 
+// BackupKey returns the id of the key that a backup says it is sealed with.
+func BackupKey(r io.Reader) (string, error) {
+	found, _, err := readLabel(r, labelBackup)
+	return found.Key, err
+}
+
 // VerifyBackup proves that a backup of whatever region and cluster its first line names restores with the keys of a ring:
 // it reads it to its end, restores it into a scratch ledger, and compares that ledger's digest with the one taken when the
 // backup was written. It needs the memory of a second ledger.

@@ -35,6 +35,7 @@ type Storage struct {
 	Logs      raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
+	Resealed  bool // nothing of it needs another key than the active one
 
 	lock     *os.File
 	bolt     *raftboltdb.BoltStore
@@ -85,11 +86,12 @@ func DefaultSettings() Settings {
 	}
 }
 
-// Config says whose storage to open, and what happens when its disk hangs or fails. All fields but Restore are required.
+// Config says whose storage to open, and what happens when its disk hangs or fails. All fields but Reseal and Restore are required.
 type Config struct {
 	Dir      string // the data directory
 	Keyring  *seal.Keyring
 	Identity seal.Identity
+	Reseal   bool // what is sealed with other keys than the active one is written anew
 
 	// Restore is given the newest snapshot, if there is one, while Open reads it. What it made is of use only if Open succeeds.
 	Restore func(io.Reader) error
@@ -166,7 +168,22 @@ func (s *Storage) open(config Config) error {
 	if err := syncDirectory(config.Dir); err != nil { // a vote must not vanish with the name of its file
 		return err
 	}
-	return repairLog(s.bolt, newest, config.Logger)
+	if err := repairLog(s.bolt, newest, config.Logger); err != nil || !config.Reseal {
+		return err
+	}
+	rewritten, err := s.reseal(config, snapshots)
+	if s.Resealed = err == nil; err != nil {
+		config.Logger.Warn("the disk could not be sealed with the active key, and may need older ones until the next start", "error", err)
+	}
+	if !rewritten {
+		return nil
+	}
+	if err := s.bolt.Close(); err != nil {
+		return err
+	}
+	config.Settings.compactFree, config.Settings.compactRatio = 0, 0 // free pages still have the old entries
+	s.bolt, err = openBolt(config.Settings, config.Dir, config.Logger)
+	return err
 }
 
 // Close, to be called once, ends the watchdog and closes the files. It waits for calls that are under way, so it hangs if

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -21,7 +19,7 @@ const nodeValidity = 2 * 365 * 24 * time.Hour
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
 	cmd := cli.Parent("pki", "Make a region's CA, node certificates and keyring",
-		newPKIInitCommand(out), newPKINodeCommand(out), newPKIKeyringCommand(out))
+		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(out), newPKIRevokeCommand(out), cli.NewKeyringCommand())
 	out.Flag(cmd)
 	return cmd
 }
@@ -50,12 +48,17 @@ func newPKIInitCommand(out *cli.Output) *cobra.Command {
 func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	var dir, node string
 	var hosts []string
+	var replace bool
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Make a node's certificate (NODE.pem, NODE.key), signed by the CA in --dir",
 		Args:  cli.Arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := issueNode(dir, dir, node, hosts); err != nil {
+			write := writeNewFile
+			if replace {
+				write = func(path string, content []byte) error { return cli.WriteBytes(cmd.Context(), path, content) }
+			}
+			if err := issueNode(dir, node, hosts, write); err != nil {
 				return err
 			}
 			return out.Done(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
@@ -64,52 +67,10 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	cmd.Flags().StringVar(&dir, "dir", ".", "directory with ca.pem and ca.key, and to write to")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
 	cli.TextsVar(cmd.Flags(), &hosts, "host", "word", "host name or IP address that the other nodes dial (repeatable)")
+	cmd.Flags().BoolVar(&replace, "replace", false, "replace the node's files; revoke its old certificate first if somebody else may have it")
 	must(cmd.MarkFlagRequired("node"))
 	must(cmd.MarkFlagRequired("host"))
 	return cmd
-}
-
-func newPKIKeyringCommand(out *cli.Output) *cobra.Command {
-	var file, activate string
-	cmd := &cobra.Command{
-		Use:   "rotate-keyring",
-		Short: "Add a key to a keyring file, or make one of its keys the active one",
-		Long: "Rotates the keys of a region in two steps, so that no node meets a key that it lacks. First run it without\n" +
-			"--activate: the new key is added and the old one stays active; give the file to every node and restart them one\n" +
-			"by one. Then run it with --activate KEY and distribute the file again.",
-		Args: cli.Arguments(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			said, err := rotateKeyring(cmd.Context(), file, activate)
-			if err != nil {
-				return err
-			}
-			return out.Done(cmd.OutOrStdout(), "%s", said)
-		},
-	}
-	cmd.Flags().StringVar(&file, "file", "keyring.json", "keyring file")
-	cmd.Flags().StringVar(&activate, "activate", "", "id of the key to seal with from now on")
-	return cmd
-}
-
-// rotateKeyring adds a key that is not yet active, or activates one, and says so.
-func rotateKeyring(ctx context.Context, file, activate string) (string, error) {
-	keyring, err := seal.LoadKeyring(file)
-	if err != nil {
-		return "", err
-	}
-	said := "key " + activate + " is active"
-	if activate == "" {
-		activate = keyring.ActiveID()
-		keyring = keyring.Rotate()
-		said = fmt.Sprintf("added key %s; %s stays active", keyring.ActiveID(), activate)
-	}
-	if keyring, err = keyring.Activate(activate); err != nil {
-		return "", err
-	}
-	return said, cli.WriteFile(ctx, file, func(w io.Writer) error {
-		_, err := w.Write(keyring.Encode())
-		return err
-	})
 }
 
 // initRegion writes ca.pem, ca.key and keyring.json for a new region into dir; it overwrites nothing.
@@ -132,13 +93,16 @@ func initRegion(dir, region string) error {
 	return nil
 }
 
-// issueNode writes NODE.pem and NODE.key into dir, signed by the CA in caDir; it overwrites nothing.
-func issueNode(caDir, dir, node string, hosts []string) error {
-	caCert, err := textfile.Read(filepath.Join(caDir, "ca.pem"))
+// issueNode writes NODE.pem and NODE.key into dir, signed by the CA there.
+func issueNode(dir, node string, hosts []string, write func(string, []byte) error) error {
+	if node == "ca" {
+		return cli.Usagef("a node cannot be called ca: those are the files of the CA")
+	}
+	caCert, err := textfile.Read(filepath.Join(dir, "ca.pem"))
 	if err != nil {
 		return fmt.Errorf("read the CA: %w", err)
 	}
-	caKey, err := seal.ReadKeyFile(filepath.Join(caDir, "ca.key"))
+	caKey, err := seal.ReadKeyFile(filepath.Join(dir, "ca.key"))
 	if err != nil {
 		return fmt.Errorf("read the CA's key: %w", err)
 	}
@@ -146,10 +110,10 @@ func issueNode(caDir, dir, node string, hosts []string) error {
 	if err != nil {
 		return fmt.Errorf("issue a certificate for %s: %w", node, err)
 	}
-	if err := writeNewFile(filepath.Join(dir, node+".pem"), cert); err != nil {
+	if err := write(filepath.Join(dir, node+".pem"), cert); err != nil {
 		return err
 	}
-	return writeNewFile(filepath.Join(dir, node+".key"), []byte(key.Reveal()))
+	return write(filepath.Join(dir, node+".key"), []byte(key.Reveal()))
 }
 
 // writeNewFile makes a file that only its owner can read and refuses to overwrite.

@@ -96,3 +96,11 @@ func (c *Crew) Backup(w io.Writer, view *state.View) error {
 	defer c.mu.Unlock()
 	return c.fault
 }
+
+// Describe implements console.Operator: names have nothing to tell.
+func (c *Crew) Describe(context.Context, directory.Member, int) ([]byte, error) {
+	return []byte("{}"), nil
+}
+
+// Sign implements console.Operator: a crew has no certificate, so its texts stay as they are.
+func (c *Crew) Sign(text []byte) ([]byte, error) { return text, nil }

@@ -4,14 +4,16 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"sort"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
-// An organization's logs come into its feed when they are read. Their rows have places behind all events of the same seq.
+// Logs come into a feed when they are read. Their rows have places behind all events of the same seq.
 const (
+	placeRegion  = 1 << 29
 	placeAudit   = 1 << 30
 	placeSignIn  = 2 << 30
 	placeRefusal = 3 << 30
@@ -24,23 +26,43 @@ const (
 	typeRefusal = "sign-in.refused"
 )
 
-// logsAfter returns the first rows after a place of each of an organization's logs, up to size of each.
-func logsAfter(o *state.Organization, after directory.EventPosition, size int) (rows []Placed) {
-	take := func(all iter.Seq[Placed]) {
-		n := 0
-		for row := range all {
-			if n == size {
-				return
-			}
-			if after.Before(row.Place) {
-				rows, n = append(rows, row), n+1
-			}
+// firstAfter collects the first events after a place, in order, of however many logs.
+type firstAfter struct {
+	after  directory.EventPosition
+	size   int
+	events []Placed
+}
+
+// take adds from one log, which is in order.
+func (f *firstAfter) take(log iter.Seq[Placed]) {
+	for row := range log {
+		i := sort.Search(len(f.events), func(i int) bool { return row.Place.Before(f.events[i].Place) })
+		if i == f.size {
+			return
+		}
+		if f.after.Before(row.Place) {
+			f.events = slices.Insert(f.events[:min(len(f.events), f.size-1)], i, row)
 		}
 	}
-	take(each(o.AuditFrom(after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(o, row) }))
-	take(each(o.SignInsFrom(after.Seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
-	take(each(o.RefusalsFrom(after.Seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
-	return rows
+}
+
+// takeLogs adds from an organization's logs, from a seq on.
+func (f *firstAfter) takeLogs(o *state.Organization, seq uint64) {
+	f.take(each(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record().ID, placeAudit, row) }))
+	f.take(each(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+	f.take(each(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+}
+
+// takeAllLogs adds from the region's own log, and from those of all organizations.
+func (f *firstAfter) takeAllLogs(view *state.View) {
+	f.take(each(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent("", placeRegion, row) }))
+	for o := range view.Organizations() {
+		seq := f.after.Seq
+		if move := view.Move(o.Record().ID); move.State == directory.MoveArrived { // earlier rows have the places of another cluster
+			seq = max(seq, move.Version)
+		}
+		f.takeLogs(o, seq)
+	}
 }
 
 func each[T any](rows iter.Seq[T], show func(T) Placed) iter.Seq[Placed] {
@@ -53,8 +75,8 @@ func each[T any](rows iter.Seq[T], show func(T) Placed) iter.Seq[Placed] {
 	}
 }
 
-func auditEvent(o *state.Organization, row *directory.AuditRow) Placed {
-	return placed(o, directory.EventPosition{Seq: row.Seq, Ordinal: placeAudit + row.Ordinal, At: row.At}, api.Event{
+func auditEvent(of directory.OrganizationID, place uint32, row *directory.AuditRow) Placed {
+	return placed(of, directory.EventPosition{Seq: row.Seq, Ordinal: place + row.Ordinal, At: row.At}, api.Event{
 		Type: typeAudit + row.Event, Cause: &api.EventCause{Actor: row.Actor}, Log: &api.EventLog{Subject: row.Subject, Detail: row.Detail},
 	})
 }
@@ -67,16 +89,21 @@ func signInEvent(o *state.Organization, row *directory.SignIn) Placed {
 	if row.Refused() {
 		event.Type, place.Ordinal = typeRefusal, placeRefusal+row.Ordinal
 	}
-	return placed(o, place, event)
+	return placed(o.Record().ID, place, event)
 }
 
-func placed(o *state.Organization, place directory.EventPosition, event api.Event) Placed {
-	event.ID, event.Time, event.Organization = Cursor(place), place.At.UTC(), string(o.Record().ID)
+func placed(of directory.OrganizationID, place directory.EventPosition, event api.Event) Placed {
+	event.ID, event.Time, event.Organization = Cursor(place), place.At.UTC(), string(of)
 	return Placed{Event: event, Place: place}
 }
 
-// logRow reports whether the place is that of a row that a log still has.
-func logRow(o *state.Organization, at directory.EventPosition) bool {
-	return at.Ordinal >= placeAudit && slices.ContainsFunc(logsAfter(o, directory.EventPosition{Seq: at.Seq, Ordinal: at.Ordinal - 1}, 1),
-		func(row Placed) bool { return row.Place == at })
+// logRow reports whether the place is that of a row that an organization's log still has. Without an organization it only has to be one that
+// the region has passed: whole logs go with their organizations.
+func logRow(view *state.View, o *state.Organization, at directory.EventPosition) bool {
+	if at.Ordinal < placeRegion || o == nil {
+		return at.Ordinal >= placeRegion && at.Seq <= view.Seq()
+	}
+	next := firstAfter{after: directory.EventPosition{Seq: at.Seq, Ordinal: at.Ordinal - 1}, size: 1}
+	next.takeLogs(o, at.Seq)
+	return len(next.events) > 0 && next.events[0].Place == at
 }

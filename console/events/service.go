@@ -80,8 +80,8 @@ func (s *Service) List(ctx context.Context, at api.At, in api.EventQuery) (api.E
 	if err != nil {
 		return api.Events{}, err
 	}
-	if in.Logs && (at.Organization == "" || !at.Has(rightLogs)) {
-		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs", "the logs are an organization's, and want the right %s", rightLogs)
+	if in.Logs && !at.Has(rightLogs) {
+		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs", "the logs want the right %s", rightLogs)
 	}
 	page, err := s.After(ctx, at, after, Want{cmp.Or(in.Size, defaultSize), in.Logs, time.Duration(in.Wait) * time.Second})
 	return api.Events{Events: ledger.Each(page.Events, func(e Placed) api.Event { return e.Event }), Next: Cursor(page.Next), More: page.More}, err
@@ -122,7 +122,7 @@ func (s *Service) end(ctx context.Context, at api.At, n int) (directory.EventPos
 // Want says which events somebody wants.
 type Want struct {
 	Size int           // at most so many
-	Logs bool          // also rows of the organization's logs
+	Logs bool          // also rows of the logs
 	Wait time.Duration // for one, if there is none
 }
 
@@ -228,25 +228,19 @@ func pageOf(view *state.View, at api.At, after directory.EventPosition, want Wan
 	}
 	lost := feed.EventsLost()
 	o, ofOrganization := feed.(*state.Organization)
-	if !feed.HasEvent(after) && after != lost && !(ofOrganization && logRow(o, after)) || after.Before(lost) {
+	if !feed.HasEvent(after) && after != lost && !logRow(view, o, after) || after.Before(lost) {
 		return page, directory.Errorf(directory.KindGone, "after",
 			"events after this place are not kept any more, or the region was restored from a backup: read a snapshot and go on from its end")
 	}
 	page.Next, page.Seq = after, view.Seq()
-	for event := range unfold(view, feed.Events(after), after) {
-		page.Events = append(page.Events, event)
-		if len(page.Events) > want.Size {
-			break
-		}
-	}
+	first := firstAfter{after: after, size: want.Size + 1}
+	first.take(unfold(view, feed.Events(after), after))
 	if want.Logs && ofOrganization {
-		page.Events = append(page.Events, logsAfter(o, after, want.Size+1)...)
-		slices.SortFunc(page.Events, func(a, b Placed) int {
-			return cmp.Or(cmp.Compare(a.Place.Seq, b.Place.Seq), cmp.Compare(a.Place.Ordinal, b.Place.Ordinal))
-		})
+		first.takeLogs(o, after.Seq)
+	} else if want.Logs {
+		first.takeAllLogs(view)
 	}
-	page.More = len(page.Events) > want.Size
-	page.Events = page.Events[:min(len(page.Events), want.Size)]
+	page.More, page.Events = len(first.events) > want.Size, first.events[:min(len(first.events), want.Size)]
 	if last := len(page.Events) - 1; last >= 0 {
 		page.Next = page.Events[last].Place
 	}

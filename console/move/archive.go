@@ -101,7 +101,7 @@ func handOverWebhooks(fork *state.State, o *state.Organization, pause bool) {
 }
 
 func (s *Service) secrets(view *state.View, o *state.Organization) (all []secret, err error) {
-	for _, kept := range view.Secrets(o) {
+	for _, kept := range view.Secrets(o.Record().ID) {
 		text, err := s.Keyring.Open(kept.Row.In(s.Identity.Region, s.Identity.Cluster, o.Record().ID), *kept.Sealed)
 		if err != nil {
 			return nil, conflict("the secret of %s does not open with the key ring; replace it first", kept.Row.ID)

@@ -97,7 +97,7 @@ func (s *Service) payload(id directory.OrganizationID, x *index, slug string) (*
 		if err != nil {
 			return nil, damaged()
 		}
-		p.Secrets = append(p.Secrets, command.Resealed{Old: old.Sealed, New: sealed})
+		p.Secrets = append(p.Secrets, directory.Resealed{Old: old.Sealed, New: sealed})
 	}
 	return p, nil
 }

@@ -4,7 +4,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
-	"domicile/internal/seal"
 )
 
 // StepMove takes the move of the header's organization to its next state.
@@ -61,11 +60,8 @@ type Arrive struct {
 	Frozen  uint64 // see directory.Move
 	Slug    string // empty: the one that it has
 	Parts   []directory.PartID
-	Secrets []Resealed
+	Secrets []directory.Resealed
 }
-
-// Resealed is a secret as the archive has it, and the same one sealed for this cluster.
-type Resealed struct{ Old, New seal.Sealed }
 
 func (*Arrive) Kind() Kind { return KindArrive }
 func (p *Arrive) fields(f wire.Fields) {
@@ -74,8 +70,5 @@ func (p *Arrive) fields(f wire.Fields) {
 	wire.Uint(f, &p.Frozen)
 	wire.Text(f, &p.Slug)
 	wire.List(f, &p.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
-	wire.List(f, &p.Secrets, func(f wire.Fields, s *Resealed) {
-		wire.Blob(f, &s.Old)
-		wire.Blob(f, &s.New)
-	})
+	wire.List(f, &p.Secrets, resealed)
 }

@@ -101,3 +101,14 @@ func (p *AckMessages) fields(f wire.Fields) {
 		wire.Uint(f, &id.Ordinal)
 	})
 }
+
+// Reseal exchanges sealed secrets of the header's organization, or of the region. One that was replaced meanwhile stays.
+type Reseal struct{ Secrets []directory.Resealed }
+
+func (*Reseal) Kind() Kind             { return KindReseal }
+func (p *Reseal) fields(f wire.Fields) { wire.List(f, &p.Secrets, resealed) }
+
+func resealed(f wire.Fields, s *directory.Resealed) {
+	wire.Blob(f, &s.Old)
+	wire.Blob(f, &s.New)
+}

@@ -124,6 +124,7 @@ var table = [...]row{
 	KindStagePart:               {"stage_part", wire.SeventhLevel, never, made[StagePart]},
 	KindDropParts:               {"drop_parts", wire.SeventhLevel, never, made[DropParts]},
 	KindArrive:                  {"arrive", wire.SeventhLevel, always, made[Arrive]}, // keys that it left here before end
+	KindReseal:                  {"reseal", wire.SeventhLevel, never, made[Reseal]},
 }
 
 // Kinds lists every known kind.

@@ -23,7 +23,7 @@ var keeping = []command.Kind{
 	command.KindCreateKey, command.KindOpenKey, command.KindNoteBackup,
 	command.KindPutWebhook, command.KindDeleteWebhook, command.KindAckWebhook,
 	command.KindNoteNodes, command.KindAllowNode, command.KindEndQuiet,
-	command.KindNoteArchive, command.KindStagePart, command.KindDropParts,
+	command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindReseal,
 }
 
 func TestCommand_TakesAway(t *testing.T) {

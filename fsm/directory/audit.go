@@ -18,6 +18,7 @@ type AuditRow struct {
 
 	Organization OrganizationID // in the region's log: that was made or deleted
 	Changes      []AuditChange
+	AuditLink
 }
 
 // AuditChange is a value before and after. Both are empty where they are a secret, or were those of somebody who was erased.
@@ -67,18 +68,20 @@ func (r *AuditRow) texts() []*string {
 }
 
 // Without returns the row without what it tells of somebody, who is one of its People: the values, if it is about them, or else the address.
-func (r AuditRow) Without(person string) *AuditRow {
-	r.Changes = slices.Clone(r.Changes)
+func (r *AuditRow) Without(person string) *AuditRow {
+	next := *r
+	next.Changes = slices.Clone(r.Changes)
 	if r.Subject == person && !strings.Contains(person, "@") {
-		for i := range r.Changes {
-			r.Changes[i].Old, r.Changes[i].New = "", ""
+		for i := range next.Changes {
+			next.Changes[i].Old, next.Changes[i].New = "", ""
 		}
-		return &r
+	} else {
+		for _, text := range next.texts() {
+			*text = withoutWord(*text, person)
+		}
 	}
-	for _, text := range r.texts() {
-		*text = withoutWord(*text, person)
-	}
-	return &r
+	next.keepHash(r)
+	return &next
 }
 
 // withoutWord puts Erased in place of a word. Longer words that have it in them stay: they are the addresses of others.

@@ -2,7 +2,7 @@ package directory
 
 import "domicile/internal/seal"
 
-// SecretRow says where in an organization a secret is kept.
+// SecretRow says where in an organization, or in the region, a secret is kept.
 type SecretRow struct{ ID, Field string }
 
 // SecretRow returns where the client secret of a connection, and of the requests for it, is kept.
@@ -10,6 +10,9 @@ func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "cli
 
 // SecretRow returns where the secret of a webhook is kept.
 func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhook_secret"} }
+
+// SigningKeyRow returns where a signing key of the region is kept.
+func SigningKeyRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
 // In returns the one place at which the secret opens.
 func (r SecretRow) In(region, cluster string, organization OrganizationID) seal.Place {
@@ -21,3 +24,23 @@ type Secret struct {
 	Row    SecretRow
 	Sealed *seal.Sealed
 }
+
+func (r SecretRow) holds(fields ...*seal.Sealed) (all []Secret) {
+	for _, field := range fields {
+		all = append(all, Secret{r, field})
+	}
+	return all
+}
+
+// Secrets lists the fields of a record that hold one.
+func (c *Connection) Secrets() []Secret {
+	return c.ID.SecretRow().holds(&c.ClientSecret, &c.PreviousSecret)
+}
+func (q *ConnectionRequest) Secrets() []Secret {
+	return q.Connection.SecretRow().holds(&q.ClientSecret)
+}
+func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().holds(&w.Secret, &w.Previous) }
+func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).holds(&k.Private) }
+
+// Resealed is a secret as a record has it, and the same one sealed with another key or for another cluster.
+type Resealed struct{ Old, New seal.Sealed }

@@ -75,7 +75,7 @@ func isLog(eventType string) bool {
 	return slices.ContainsFunc(logTypes, func(log string) bool { return strings.HasPrefix(eventType, log) })
 }
 
-// WantsLogs reports whether the webhook is for the organization's logs, too.
+// WantsLogs reports whether the webhook is for the logs, too.
 func (w *Webhook) WantsLogs() bool { return slices.ContainsFunc(w.Types, isLog) }
 
 // Wants reports whether the webhook is for events of a type.
@@ -97,9 +97,6 @@ func (w *Webhook) Validate() error {
 		return Errorf(KindInvalid, "url", "url must be an https address of at most %d characters", maxWebhookURL)
 	case len(w.Types) > maxWebhookTypes:
 		return Errorf(KindTooLarge, "types", "at most %d types", maxWebhookTypes)
-	}
-	if w.Organization == "" && w.WantsLogs() {
-		return Errorf(KindInvalid, "types", "logs are an organization's: only its own webhooks get them")
 	}
 	for _, t := range w.Types {
 		if !isLog(t) && !slices.ContainsFunc(eventNames[1:], func(name string) bool { return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t) }) {

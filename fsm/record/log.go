@@ -67,6 +67,14 @@ func AuditRow(f wire.Fields, row *directory.AuditRow) {
 			wire.Text(f, &c.Old)
 			wire.Text(f, &c.New)
 		})
+		f.Later(wire.SeventhLevel, func(f wire.Fields) {
+			wire.Uint(f, &row.Number)
+			f.Fixed(row.Previous[:])
+			wire.List(f, &row.Values, func(f wire.Fields, v *directory.AuditValue) {
+				f.Bool(&v.Erased)
+				f.Fixed(v.Bytes[:])
+			})
+		})
 	})
 }
 

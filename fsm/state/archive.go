@@ -126,20 +126,6 @@ func (v *View) CheckOrganization(o *Organization) error {
 	return c.err
 }
 
-// Secrets lists the sealed secrets of an organization.
-func (t *tables) Secrets(o *Organization) (all []directory.Secret) {
-	for c := range o.Connections() {
-		all = append(all, directory.Secret{Row: c.ID.SecretRow(), Sealed: &c.ClientSecret}, directory.Secret{Row: c.ID.SecretRow(), Sealed: &c.PreviousSecret})
-	}
-	for q := range o.ConnectionRequests() {
-		all = append(all, directory.Secret{Row: q.Connection.SecretRow(), Sealed: &q.ClientSecret})
-	}
-	for w := range t.WebhooksOf(o.record.ID) {
-		all = append(all, directory.Secret{Row: w.ID.SecretRow(), Sealed: &w.Secret}, directory.Secret{Row: w.ID.SecretRow(), Sealed: &w.Previous})
-	}
-	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
-}
-
 // of iterates over the records at a place that belong to an organization.
 func (t *table[P]) of(at place, id directory.OrganizationID) iter.Seq[P] {
 	_, all := at.(*Organization)

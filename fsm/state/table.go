@@ -20,7 +20,8 @@ type table[P any] struct {
 	fields  func(wire.Fields, P)
 	order   func(a, b P) bool
 	indexes []*index[P]
-	hashes  func(P) []directory.Hash // each of which finds the record from the whole region
+	hashes  func(P) []directory.Hash   // each of which finds the record from the whole region
+	secrets func(P) []directory.Secret // nil: records have none
 
 	end  func(P) directory.Time // when a record's time is over; 0: never
 	tie  func(a, b P) bool      // which of two goes first that end together; nil: by organization and the table's order
@@ -31,6 +32,7 @@ type table[P any] struct {
 	most         int                              // records in one place; 0: no rule about a number
 
 	blank func() P
+	clone func(P) P
 	none  *set[P] // what is there before the first record
 }
 
@@ -45,6 +47,7 @@ type index[P any] struct {
 
 func declare[T any](t table[*T]) *table[*T] {
 	t.blank = func() *T { return new(T) }
+	t.clone = func(record *T) *T { return new(*record) }
 	if t.end != nil {
 		t.ends = t.byEnd()
 		t.indexes = append(t.indexes, t.ends)
@@ -283,6 +286,8 @@ type kept interface {
 	archive(f frameWriter, at place, id directory.OrganizationID)
 	clashes(s *State, at place, id directory.OrganizationID) bool
 	adopt(s *State, from place, id directory.OrganizationID)
+	secretsAt(at place, owner directory.OrganizationID) []directory.Secret
+	reseal(at writer, owner directory.OrganizationID, by []directory.Resealed)
 	check(c *checker, v *View, at place)
 	checkSpanning(c *checker, v *View)
 }

@@ -10,7 +10,7 @@ import (
 
 // Webhooks of the region itself come first.
 var Webhooks = declare(table[*directory.Webhook]{
-	frame: frameWebhook, fields: record.Webhook,
+	frame: frameWebhook, fields: record.Webhook, secrets: (*directory.Webhook).Secrets,
 	order: func(a, b *directory.Webhook) bool {
 		return a.Organization < b.Organization || a.Organization == b.Organization && a.ID < b.ID
 	},

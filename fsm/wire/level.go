@@ -10,5 +10,5 @@ const (
 	FifthLevel  = 5 // v0.5: keys and links, suspended organizations, noted backups, the change feed and webhooks
 	SixthLevel  = 6 // v0.6: values in the audit log, that of the region, removed nodes, restored regions, how access was lost, names of connections
 
-	SeventhLevel = 7 // v0.8: who was erased, tombstones, archives and moves of organizations
+	SeventhLevel = 7 // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
 )

@@ -40,7 +40,7 @@ func (r *Route) TakesNothing() bool { return r.Request == nil && r.Method != htt
 // downloads are what answers of any length are, by their media.
 var downloads = map[string]*Schema{
 	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}}, "application/x-ndjson": AnswerOf[api.Event](),
-	"application/jsonl": AnswerOf[api.Envelope](),
+	"application/jsonl": AnswerOf[api.Envelope](), "text/plain": {Type: Types{"string"}},
 }
 
 // aboutSheets is what there is to know of each file for spreadsheets.

@@ -159,6 +159,7 @@ var auditEvents = map[string]string{
 	"move.unfrozen":                "Changes possible again",
 	"archive.taken":                "Archive created for the move",
 	"archive.copied":               "Test copy created",
+	"secrets.resealed":             "Secrets encrypted with a new key",
 	"role.changed":                 "Role changed",
 	"role.deleted":                 "Role deleted",
 	"settings.changed":             "Settings of the region changed",

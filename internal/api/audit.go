@@ -8,6 +8,9 @@ type AuditOperations struct {
 	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Get an organization's audit log as a file for spreadsheets" is:"media=text/csv"`
 	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List what was done to the region itself, newest first" more:"Settings, nodes, keys, applications, roles, webhooks, backups, and organizations that were made or deleted. Kept for a year."`
 	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Get the region's audit log as a file for spreadsheets" is:"media=text/csv"`
+
+	ExportAudit       Operation[None, Download] `call:"GET /organizations/:id/audit.jsonl" may:"owner logs:read" doc:"Get an organization's whole audit log with its hash chains, signed" is:"media=text/plain"`
+	ExportRegionAudit Operation[None, Download] `call:"GET /audit.jsonl" may:"operator logs:read" doc:"Get the region's whole audit log with its hash chains, signed" is:"media=text/plain"`
 }
 
 // AuditRow says who did what to an organization, or to the region, when.

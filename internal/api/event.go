@@ -80,7 +80,7 @@ type EventQuery struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"the id of the last event that you have" doc:"The id of the last event that you have; latest: the newest one; oldest: all that are kept; not given: the beginning, where everything since then is still kept."`
 	Last  int    `json:"last" is:"min=0 max=1000" doc:"In place of after: begin so many events before the newest."`
 	Size  int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"How many events one answer has at most."`
-	Logs  bool   `json:"logs" doc:"Also the rows of the organization's audit log and log of sign-ins, as events of type audit.… and sign-in.…; wants the right logs:read, too."`
+	Logs  bool   `json:"logs" doc:"Also the rows of audit logs and logs of sign-ins, as events of type audit.… and sign-in.…; wants the right logs:read, too."`
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"How many seconds to wait for an event if there is none."`
 }
 

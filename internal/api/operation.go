@@ -35,6 +35,7 @@ type Operations struct {
 	EventOperations         `chapter:"Events"`
 	WebhookOperations       `chapter:"Webhooks"`
 	AuditOperations         `chapter:"Audit"`
+	ResidencyOperations     `chapter:"Residency"`
 	UserOperations          `chapter:"Users"`
 	AccessOperations        `chapter:"Access"`
 	LossOperations          `chapter:"Losses"`
@@ -241,4 +242,12 @@ func (o Operation[In, Out]) Run(ctx context.Context, by Runner, at At, in In) (O
 type Download struct {
 	Name  string // of the file; "": it is none
 	Write func(ctx context.Context, to io.WriteCloser) error
+}
+
+// FileOf is the Download of what is there already.
+func FileOf(name string, content []byte) Download {
+	return Download{name, func(_ context.Context, to io.WriteCloser) error {
+		_, err := to.Write(content)
+		return err
+	}}
 }

@@ -34,6 +34,8 @@ const (
 // Config says what is reachable and for how long; the zero value is the
 // strictest: public addresses, https, port 443.
 type Config struct {
+	Kind Kind // under which its calls are counted
+
 	AllowPrivate  []netip.Prefix  // private ranges the operator opens (RFC 1918, CGNAT, ULA); nothing else opens
 	AllowLoopback bool            // development and tests: loopback, any port
 	AllowHTTP     bool            // development and tests: http and port 80 as well
@@ -73,7 +75,7 @@ func New(cfg Config) *Client {
 	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.control}
 	c.transport = &http.Transport{
 		Proxy:                  nil, // never from the environment
-		DialContext:            c.dialer.DialContext,
+		DialContext:            c.dial,
 		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: cfg.RootCAs},
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
@@ -98,11 +100,15 @@ func (c *Client) HTTP() *http.Client { return c.http }
 
 // Dial opens a guarded TCP connection.
 func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := c.dialer.DialContext(ctx, network, address)
+	conn, err := c.dial(ctx, network, address)
 	if err != nil {
 		return nil, explain(err)
 	}
 	return conn, nil
+}
+
+func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return c.dialer.DialContext(Counting(ctx, c.cfg.Kind, address), network, address)
 }
 
 // Permits looks whether a URL leads to an address that may be called, without calling it. What it leads to when it is called is

@@ -43,7 +43,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 			continue
 		}
 		r.servers = append(r.servers, &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, server)
+			return Dial(ctx, ToDNS, network, server)
 		}})
 	}
 	if len(r.servers) == 0 {

@@ -49,10 +49,10 @@ func (n *nameservers) resolver() *net.Resolver { return &net.Resolver{PreferGo: 
 func (n *nameservers) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	servers := n.order()
 	if len(servers) == 0 {
-		return new(net.Dialer).DialContext(ctx, network, address)
+		return Dial(ctx, ToDNS, network, address)
 	}
 	if !strings.HasPrefix(network, "udp") { // an answer was too long for a packet
-		return new(net.Dialer).DialContext(ctx, network, servers[0].String())
+		return Dial(ctx, ToDNS, network, servers[0].String())
 	}
 	socket, err := net.ListenUDP("udp", nil)
 	if err != nil {
@@ -107,13 +107,18 @@ func (q *question) Write(message []byte) (int, error) {
 	q.message = message
 	for i := 1; i < rounds*len(q.servers); i++ {
 		server := q.servers[i%len(q.servers)]
-		q.later = append(q.later, time.AfterFunc(time.Duration(i)*q.after, func() { _, _ = q.WriteToUDPAddrPort(message, server) }))
+		q.later = append(q.later, time.AfterFunc(time.Duration(i)*q.after, func() { _, _ = q.ask(message, server) }))
 	}
-	n, err := q.WriteToUDPAddrPort(message, q.servers[0])
+	n, err := q.ask(message, q.servers[0])
 	if err != nil && len(q.later) > 0 {
 		return len(message), nil // there is no way to this one now; there may be one to the next
 	}
 	return n, err
+}
+
+func (q *question) ask(message []byte, server netip.AddrPort) (int, error) {
+	Called.count(ToDNS, server.String(), server.String())
+	return q.WriteToUDPAddrPort(message, server)
 }
 
 // Read returns what one of the servers answers; that one cannot is an answer if no other one can. The resolver judges the rest.
@@ -129,7 +134,7 @@ func (q *question) Read(answer []byte) (int, error) {
 		}
 		if code := answer[3] & 0x0f; code == serverFailure || code == refused {
 			if q.failed++; q.failed < len(q.servers) {
-				_, _ = q.WriteToUDPAddrPort(q.message, q.servers[q.failed])
+				_, _ = q.ask(q.message, q.servers[q.failed])
 				continue
 			}
 			return n, nil

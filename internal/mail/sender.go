@@ -14,6 +14,7 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
+	"domicile/internal/egress"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
 )
@@ -119,7 +120,7 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 }
 
 func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
-	conn, err := s.dial(ctx, "tcp", s.config.Server)
+	conn, err := s.dial(egress.Counting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
 	if err != nil {
 		return fmt.Errorf("reach the mail server: %w", err)
 	}

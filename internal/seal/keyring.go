@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 
 	"domicile/internal/textfile"
 )
@@ -81,6 +82,25 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 		}
 	}
 	return nil, fmt.Errorf("activate key %q: not in the ring", id)
+}
+
+// Without returns a ring that lacks the key of the given id, which must not be the active one.
+func (k *Keyring) Without(id string) (*Keyring, error) {
+	keys := maps.Clone(k.keys)
+	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != k.active })
+	if len(keys) == len(k.keys) {
+		return nil, fmt.Errorf("remove key %q: it is active, or not in the ring", id)
+	}
+	return newKeyring(k.active, keys), nil
+}
+
+// IDs lists those of all keys.
+func (k *Keyring) IDs() (ids []string) {
+	for id := range k.keys {
+		ids = append(ids, id.String())
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // ActiveID returns the id of the key that seals, 8 hex digits.

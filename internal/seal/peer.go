@@ -25,10 +25,10 @@ type PeerCredentials struct {
 
 // peerFiles is what one reading of the files gave.
 type peerFiles struct {
-	digest   [sha256.Size]byte
-	identity Identity
-	pair     tls.Certificate
-	pool     *x509.CertPool
+	digest      [sha256.Size]byte
+	identity    Identity
+	pair        tls.Certificate
+	authorities *Authorities
 }
 
 // PeerTLS reads a node's certificate, its private key (which other users must not be able to read) and the file of its
@@ -55,6 +55,9 @@ func (p *PeerCredentials) Identity() Identity { return p.files().identity }
 
 // NotAfter returns the time when the node's certificate expires.
 func (p *PeerCredentials) NotAfter() time.Time { return p.files().pair.Leaf.NotAfter }
+
+// Authorities returns what the CA file says now: the same value for as long as no file changes. It must not be changed.
+func (p *PeerCredentials) Authorities() *Authorities { return p.latest().authorities }
 
 // ServerConfig returns a new configuration for accepting peers: TLS 1.3, both sides with certificates of this region and
 // cluster. The caller may set NextProtos.
@@ -179,48 +182,27 @@ func newPeerFiles(certPEM, keyPEM, caPEM []byte) (*peerFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	authorities, err := parseCertificates(caPEM)
+	authorities, err := ParseAuthorities(caPEM)
 	if err != nil {
-		return nil, fmt.Errorf("authorities: %w", err)
+		return nil, err
 	}
-	files := &peerFiles{identity: identity, pair: pair, pool: x509.NewCertPool()}
-	for _, authority := range authorities {
-		owner, err := AuthorityIdentity(authority)
-		if err != nil {
-			return nil, fmt.Errorf("authorities: %w", err)
-		}
-		if !owner.SamePlace(identity) {
-			return nil, fmt.Errorf("authorities: %w", foreignError(owner, identity))
-		}
-		files.pool.AddCert(authority)
+	if !authorities.Identity.SamePlace(identity) {
+		return nil, fmt.Errorf("authorities: %w", foreignError(authorities.Identity, identity))
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		if err := files.verifyChain(pair.Leaf, usage); err != nil {
+		if _, err := authorities.verify(pair.Leaf, usage, time.Now()); err != nil {
 			return nil, err
 		}
 	}
-	return files, nil
+	return &peerFiles{identity: identity, pair: pair, authorities: authorities}, nil
 }
 
-// verify checks the other side. The identity comes first, because "region eu, want us" tells an operator more than
-// "unknown authority"; then the chain, without which the identity would be a mere claim.
+// verify checks the other side.
 func (f *peerFiles) verify(cs tls.ConnectionState, usage x509.ExtKeyUsage) (Identity, error) {
-	peer, err := PeerIdentity(cs)
-	if err != nil {
+	if _, err := PeerIdentity(cs); err != nil {
 		return Identity{}, err
 	}
-	if !peer.SamePlace(f.identity) {
-		return Identity{}, foreignError(peer, f.identity)
-	}
-	return peer, f.verifyChain(cs.PeerCertificates[0], usage)
-}
-
-func (f *peerFiles) verifyChain(leaf *x509.Certificate, usage x509.ExtKeyUsage) error {
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: f.pool, KeyUsages: []x509.ExtKeyUsage{usage}})
-	if err != nil {
-		return fmt.Errorf("certificate of %s: %w", leaf.Subject.CommonName, err)
-	}
-	return nil
+	return f.authorities.verify(cs.PeerCertificates[0], usage, time.Now())
 }
 
 func foreignError(presented, own Identity) error {

@@ -47,15 +47,11 @@ func NewAuthority(region string, now time.Time) (certPEM []byte, keyPEM Secret, 
 // RenewAuthority makes a second authority for the cluster of an existing one, with a new key. To rotate, put both
 // certificates into every node's CA file, then issue new node certificates, then drop the old authority.
 func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
-	certs, err := parseCertificates(oldPEM)
+	old, err := ParseAuthorities(oldPEM)
 	if err != nil {
 		return nil, Secret{}, fmt.Errorf("renew authority: %w", err)
 	}
-	identity, err := AuthorityIdentity(certs[0])
-	if err != nil {
-		return nil, Secret{}, fmt.Errorf("renew authority: %w", err)
-	}
-	return newAuthority(identity, now)
+	return newAuthority(old.Identity, now)
 }
 
 // IssueNode makes a node's certificate and private key, signed by the authority whose region and cluster it takes over.
@@ -159,7 +155,7 @@ func sign(template, parent *x509.Certificate, key *ecdsa.PrivateKey, signer any)
 	if err != nil {
 		return nil, err
 	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), nil
+	return pem.EncodeToMemory(&pem.Block{Type: blockCertificate, Bytes: der}), nil
 }
 
 func (i Identity) uri() *url.URL {
@@ -188,29 +184,6 @@ func identityOf(cert *x509.Certificate) (Identity, error) {
 		return Identity{}, fmt.Errorf("the certificate's identity %q is not understood", uri)
 	}
 	return identity, nil
-}
-
-func parseCertificates(raw []byte) ([]*x509.Certificate, error) {
-	var certs []*x509.Certificate
-	for {
-		var block *pem.Block
-		block, raw = pem.Decode(raw)
-		if block == nil {
-			break
-		}
-		if block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("found a PEM block %q among the certificates", block.Type)
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, err
-		}
-		certs = append(certs, cert)
-	}
-	if len(certs) == 0 {
-		return nil, errors.New("found no certificate in PEM")
-	}
-	return certs, nil
 }
 
 // validLabel accepts 1 to 63 lower-case letters, digits and hyphens, no hyphen in front.

@@ -3,6 +3,7 @@ package seal
 import (
 	"crypto/rsa"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"net/url"
 	"strings"
@@ -45,11 +46,12 @@ func (r region) identity(t testing.TB) Identity {
 
 func parseOne(t testing.TB, certPEM []byte) *x509.Certificate {
 	t.Helper()
-	certs, err := parseCertificates(certPEM)
+	block, _ := pem.Decode(certPEM)
+	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return certs[0]
+	return certificate
 }
 
 func TestIssueNode(t *testing.T) {

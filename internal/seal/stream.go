@@ -60,6 +60,17 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	}, nil
 }
 
+// StreamKeyID is Sealed.KeyID for the stream that r is at the beginning of.
+func StreamKeyID(r io.Reader) string {
+	var head header
+	n, _ := io.ReadFull(r, head[:]) // too short is not in our format
+	id, _, _, err := splitHeader(head[:n], streamFormat)
+	if err != nil {
+		return ""
+	}
+	return id.String()
+}
+
 // chunks seals or opens one chunk after the other.
 type chunks struct {
 	aead  cipher.AEAD

@@ -24,7 +24,7 @@ func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpa
 	for i, span := range spans {
 		clean[i] = scrubbed{span}
 	}
-	s.fault.note(s.next.ExportSpans(ctx, clean), len(spans))
+	s.fault.note(s.next.ExportSpans(counting(ctx), clean), len(spans))
 	return nil
 }
 

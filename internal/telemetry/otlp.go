@@ -14,6 +14,8 @@ import (
 	sdklog "go.opentelemetry.io/otel/sdk/log"
 	"go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+
+	"domicile/internal/egress"
 )
 
 // ExportConfig says which collector gets metrics or the log, and whose they are.
@@ -33,6 +35,11 @@ func endpoint(address, path string) string {
 	}
 	u.Path = path
 	return u.String()
+}
+
+// counting has the connections of an export counted. A client of ours would ignore what OTEL_EXPORTER_OTLP_* says about certificates.
+func counting(ctx context.Context) context.Context {
+	return egress.Counting(ctx, egress.ToTelemetry, "collector")
 }
 
 // faults writes a line when exporting begins to fail, and one when it works again.
@@ -90,7 +97,7 @@ type metricExporter struct {
 
 // Export implements metric.Exporter.
 func (x *metricExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
-	x.fault.note(x.Exporter.Export(ctx, metrics), 1)
+	x.fault.note(x.Exporter.Export(counting(ctx), metrics), 1)
 	return nil
 }
 
@@ -114,7 +121,7 @@ type logExporter struct {
 
 // Export implements sdklog.Exporter.
 func (x *logExporter) Export(ctx context.Context, records []sdklog.Record) error {
-	x.fault.note(x.Exporter.Export(ctx, records), len(records))
+	x.fault.note(x.Exporter.Export(counting(ctx), records), len(records))
 	return nil
 }
 

@@ -24,7 +24,7 @@ type keys struct {
 
 // keyPlace is where the private part of a signing key is sealed, see directory.SigningKey.
 func (s *Service) keyPlace(id string) seal.Place {
-	return seal.Place{Region: s.Identity.Region, Cluster: s.Identity.Cluster, Row: id, Field: "signing_key"}
+	return directory.SigningKeyRow(id).In(s.Identity.Region, s.Identity.Cluster, "")
 }
 
 // signingKey returns the key to sign with now, and its kid. A job of the leader makes the keys; a new region has none for a

@@ -69,6 +69,14 @@ func WriteFile(ctx context.Context, path string, write func(io.Writer) error) er
 	return nil
 }
 
+// WriteBytes is WriteFile for what is in memory.
+func WriteBytes(ctx context.Context, path string, content []byte) error {
+	return WriteFile(ctx, path, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+}
+
 // writeInto writes to what is there. A pipe opens once somebody reads it; an interrupt ends that wait.
 func writeInto(ctx context.Context, path string, write func(io.Writer) error) error {
 	type opened struct {

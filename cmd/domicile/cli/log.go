@@ -65,5 +65,5 @@ func newAuditCommand() *cobra.Command {
 	list.Use, list.Args = "list [ORGANIZATION]", Arguments(cobra.MaximumNArgs(1))
 	list.Long = "List the audit log of an organization, newest first; without one that of the region itself."
 	list.Example = "domicile audit list acme --user ann --since 2030-01-30 --until 2030-01-31\ndomicile audit list acme --csv > audit.csv"
-	return group("audit", "The audit log of an organization or of the region", t, list)
+	return group("audit", "The audit log of an organization or of the region", t, list, newAuditExportCommand(t), newAuditVerifyCommand(t))
 }

@@ -25,7 +25,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newSessionCommand(),
 		newLinkCommand(),
 		newCredentialsCommand(),
-		newAuditCommand(),
+		newAuditCommand(), newResidencyCommand(),
 		newSignInCommand(),
 		newAppCommand(), newRoleCommand(), newEventsCommand(), newWebhookCommand(),
 		newGroupCommand(),

@@ -25,7 +25,7 @@ func backupStore(cfg config.Config, k keys) (*backup.Store, error) {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
 	identity := k.credentials.Identity()
-	return &backup.Store{Place: place, Identity: identity, Open: func(r io.Reader) (io.Reader, error) {
+	return &backup.Store{Place: place, Identity: identity, KeyOf: storage.BackupKey, Open: func(r io.Reader) (io.Reader, error) {
 		return storage.ReadBackup(r, k.keyring, identity)
 	}}, nil
 }
@@ -53,7 +53,7 @@ func backupPlace(cfg config.Config, k keys) (backup.Place, error) {
 	if err != nil {
 		return nil, err
 	}
-	way := toChosen(cfg, address, s3.AllowPrivate)
+	way := toChosen(cfg, egress.ToBackup, address, s3.AllowPrivate)
 	way.HeaderTimeout, way.TotalTimeout, way.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // a backup is one answer
 	return backup.NewBucket(backup.BucketConfig{
 		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Location: s3.Location, AccessKey: s3.AccessKey, SecretKey: k.backupSecret.Reveal(),

@@ -46,7 +46,7 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 	parts := services.Parts{
 		Ledger: node, Operator: node, Keyring: k.keyring, Identity: k.credentials.Identity(), Region: region, Regions: regions,
 		Providers: egress.New(egress.Config{
-			AllowPrivate: cfg.IdP.AllowPrivate, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev, UserAgent: agent,
+			Kind: egress.ToProvider, AllowPrivate: cfg.IdP.AllowPrivate, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev, UserAgent: agent,
 			Ports: func() []uint16 { return providerPorts(node) },
 		}),
 		Applications: unlessQuiet(node, egress.New(toApplications(cfg, agent)).HTTP()), DNS: resolver,
@@ -76,7 +76,7 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 func toApplications(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate: cfg.Applications.AllowPrivate, AllowPorts: cfg.Applications.AllowPorts, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev,
-		HeaderTimeout: jobs.LogoutPatience, TotalTimeout: jobs.LogoutPatience, UserAgent: agent,
+		Kind: egress.ToApplication, HeaderTimeout: jobs.LogoutPatience, TotalTimeout: jobs.LogoutPatience, UserAgent: agent,
 	}
 }
 
@@ -87,14 +87,14 @@ func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, erro
 	if err != nil || cfg.Phone.Webhook == "" {
 		return nil, err
 	}
-	way := toChosen(cfg, address, cfg.Phone.AllowPrivate)
+	way := toChosen(cfg, egress.ToPhone, address, cfg.Phone.AllowPrivate)
 	way.TotalTimeout, way.UserAgent = 4*time.Second, agent
 	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(way), time.Now)
 }
 
 // toChosen is the way out to one address that the configuration names, with its port.
-func toChosen(cfg config.Config, address *url.URL, private []netip.Prefix) egress.Config {
-	way := egress.Config{AllowPrivate: private, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev}
+func toChosen(cfg config.Config, kind egress.Kind, address *url.URL, private []netip.Prefix) egress.Config {
+	way := egress.Config{Kind: kind, AllowPrivate: private, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev}
 	if port, err := strconv.ParseUint(address.Port(), 10, 16); err == nil {
 		way.AllowPorts = []uint16{uint16(port)}
 	}

@@ -48,7 +48,7 @@ func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	}
 	return &mail.OAuth{
 		TokenURL: chosen.TokenURL, ClientID: chosen.ClientID, Secret: k.mailClientSecret, Scope: chosen.Scope,
-		HTTP: egress.New(toChosen(cfg, address, chosen.AllowPrivate)).HTTP(),
+		HTTP: egress.New(toChosen(cfg, egress.ToMail, address, chosen.AllowPrivate)).HTTP(),
 	}, nil
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -36,7 +37,7 @@ type live struct {
 // pairFiles are the files of the public listener's certificate.
 type pairFiles struct{ certificate, key string }
 
-func loadKeys(cfg config.Config) (keys, error) {
+func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 	k := keys{live: new(live)}
 	var err error
 	if k.credentials, err = seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile); err != nil {
@@ -45,7 +46,7 @@ func loadKeys(cfg config.Config) (keys, error) {
 	if region := k.credentials.Identity().Region; region != cfg.Region {
 		return k, fmt.Errorf("the node certificate is of region %q, the configuration of region %q", region, cfg.Region)
 	}
-	if k.keyring, err = seal.LoadKeyring(cfg.KeyringFile); err != nil {
+	if k.keyring, err = loadKeyring(ctx, cfg); err != nil {
 		return k, err
 	}
 	for _, secret := range []struct {

@@ -37,6 +37,8 @@ type node struct {
 	cluster   *cluster.Node
 	scheduler *jobs.Scheduler
 
+	countsSince time.Time // whom it calls
+
 	public net.Listener
 	ops    *telemetry.Ops
 }
@@ -45,7 +47,7 @@ type node struct {
 // closes it.
 func assemble(ctx context.Context, cfg config.Config) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, taken: settingsOf(cfg)}
-	if n.keys, err = loadKeys(cfg); err != nil {
+	if n.keys, err = loadKeys(ctx, cfg); err != nil {
 		return nil, err
 	}
 	if n.observability, err = observe(ctx, cfg, n.keys.credentials.Identity()); err != nil {
@@ -57,7 +59,7 @@ func assemble(ctx context.Context, cfg config.Config) (_ *node, err error) {
 		}
 	}()
 	place := clusterConfig(cfg, n.keys)
-	place.Logger, place.Tracer = n.logger, n.tracing.Tracer("cluster")
+	place.Logger, place.Tracer, place.Describe = n.logger, n.tracing.Tracer("cluster"), n.describe
 	place.Exit = func(code int) { _ = n.output.Close(); os.Exit(code) }
 	if n.cluster, err = cluster.New(place); err != nil {
 		return nil, err
@@ -112,6 +114,7 @@ func (n *node) open(ctx context.Context) error {
 	if n.public, err = listen(n.cfg, n.keys.live.tls()); err != nil {
 		return err
 	}
+	n.loadCalls()
 	if err := n.cluster.Start(ctx); err != nil {
 		return err
 	}
@@ -218,6 +221,10 @@ func (n *node) run(ctx context.Context) error {
 	})
 	group.Go(func() error {
 		n.services.SignIn.Run(recording)
+		return nil
+	})
+	group.Go(func() error {
+		n.keepCalls(opsContext)
 		return nil
 	})
 	group.Go(func() error {

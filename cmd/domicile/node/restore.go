@@ -13,7 +13,7 @@ import (
 
 // Restore turns a backup into the data directory of the configuration's node.
 func Restore(ctx context.Context, cfg config.Config, backup *os.File, logger *slog.Logger) (storage.BackupSummary, error) {
-	place, err := placeOf(cfg, logger)
+	place, err := placeOf(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
@@ -27,15 +27,15 @@ func Restore(ctx context.Context, cfg config.Config, backup *os.File, logger *sl
 // RestoreData makes the data directory of the configuration's node out of that of a node which survived; see
 // cluster.RestoreData.
 func RestoreData(ctx context.Context, cfg config.Config, dir string, agree func(storage.BackupSummary) error, logger *slog.Logger) (storage.BackupSummary, error) {
-	place, err := placeOf(cfg, logger)
+	place, err := placeOf(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
 	return cluster.RestoreData(ctx, place, dir, agree)
 }
 
-func placeOf(cfg config.Config, logger *slog.Logger) (cluster.Config, error) {
-	k, err := loadKeys(cfg)
+func placeOf(ctx context.Context, cfg config.Config, logger *slog.Logger) (cluster.Config, error) {
+	k, err := loadKeys(ctx, cfg)
 	if err != nil {
 		return cluster.Config{}, err
 	}

@@ -46,8 +46,10 @@ type Config struct {
 	ClientHeader string `yaml:"client_header,omitempty"`
 	// ProxyProtocol is for balancers on layer 4: trusted ones begin each connection with the PROXY protocol, v1 or v2.
 	ProxyProtocol bool `yaml:"proxy_protocol,omitempty"`
-	// KeyringFile holds the region's keys, the same on every node of the region (domicile pki keyring). Required.
+	// KeyringFile holds the region's keys, the same on every node of the region (domicile pki init). Required, or KeyringCommand.
 	KeyringFile string `yaml:"keyring_file"`
+	// KeyringCommand is a program and its arguments, which prints the key ring when the node starts. Empty: there is KeyringFile.
+	KeyringCommand []string `yaml:"keyring_command,omitempty"`
 	// OperatorTokenFile holds the bearer token of the administration API. Empty: the API refuses everybody.
 	OperatorTokenFile string `yaml:"operator_token_file"`
 	// Peer is the link between the nodes of the region.
@@ -276,7 +278,6 @@ func (c *Config) validate() error {
 	for _, required := range []struct{ key, value string }{
 		{"region", c.Region},
 		{"data_dir", c.DataDir},
-		{"keyring_file", c.KeyringFile},
 		{"peer.advertise", c.Peer.Advertise},
 		{"peer.certificate_file", c.Peer.CertificateFile},
 		{"peer.key_file", c.Peer.KeyFile},
@@ -285,6 +286,9 @@ func (c *Config) validate() error {
 		if required.value == "" {
 			fault("%s is required", required.key)
 		}
+	}
+	if (c.KeyringFile == "") == (len(c.KeyringCommand) == 0) {
+		fault("keyring_file is required, or keyring_command in its place")
 	}
 	if !slices.ContainsFunc(c.Regions, func(r Region) bool { return r.ID == c.Region }) {
 		fault("regions must list region %q", c.Region)

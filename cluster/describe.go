@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/peer"
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+// Describe returns what Config.Describe says on a member.
+func (n *Node) Describe(ctx context.Context, member directory.Member, from int) ([]byte, error) {
+	if member.Self {
+		return n.describe(from)
+	}
+	var w wire.Writer
+	w.Uint(uint64(from))
+	body, err := n.callers.Call(ctx, peer.Address{ID: raft.ServerID(member.ID), Host: member.Address}, nil, callDescribe, w.Bytes())
+	if err != nil {
+		return nil, err
+	}
+	answer, err := openAnswer(body)
+	if err != nil {
+		return nil, err
+	}
+	text := answer.Blob()
+	return text, answer.Done()
+}
+
+func (s *session) describe(_ context.Context, r *wire.Reader, w *wire.Writer) error {
+	text, err := s.node.describe(int(min(r.Uint(), 1<<30)))
+	w.Blob(text)
+	return errors.Join(err, r.Done())
+}
+
+func (n *Node) describe(from int) ([]byte, error) {
+	if n.config.Describe == nil {
+		return nil, errors.New("this node says nothing of itself")
+	}
+	return n.config.Describe(from)
+}
+
+// Sign makes a text a statement of this node.
+func (n *Node) Sign(text []byte) ([]byte, error) {
+	return n.config.Credentials.Sign(text, n.config.Now())
+}
+
+// Resealed reports whether this node's log and snapshots need no key but the active one.
+func (n *Node) Resealed() bool { return n.storage.Resealed }

@@ -1,0 +1,139 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"domicile/console/auditfile"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+	"domicile/internal/textfile"
+)
+
+func newResidencyCommand() *cobra.Command {
+	t := new(target)
+	report := saving(t, "report", api.Do.SaveResidency.Row, "Write a signed report of nodes, volumes, backups, keys, destinations and administrators")
+	verify := verifying("Check the signature of a report, without a running region", func(cmd *cobra.Command, read statements, file string) error {
+		s, err := read(file)
+		if err != nil {
+			return err
+		}
+		if !bytes.HasPrefix(s.Text, []byte(api.ResidencyTitle+"\n")) {
+			return fmt.Errorf("%s is not a residency report", file)
+		}
+		return t.Done(cmd.OutOrStdout(), "%s", signedBy(&s))
+	})
+	return group("residency", "Proof of where a region's data is", t, report, verify)
+}
+
+func newAuditExportCommand(t *target) *cobra.Command {
+	cmd := saving(t, "export", api.Do.ExportAudit.Row, "Write a whole audit log with its hash chains, signed")
+	cmd.Use, cmd.Args = "export [ORGANIZATION]", Arguments(cobra.MaximumNArgs(1))
+	return cmd
+}
+
+func newAuditVerifyCommand(t *target) *cobra.Command {
+	var after string
+	cmd := verifying("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, read statements, file string) error {
+		s, log, err := read.auditLog(file)
+		if err != nil {
+			return err
+		}
+		if after != "" {
+			_, earlier, err := read.auditLog(after)
+			if err != nil {
+				return err
+			}
+			if err := log.Continues(earlier); err != nil {
+				return fmt.Errorf("%s: %w", file, err)
+			}
+		}
+		cmd.PrintErrln(signedBy(&s))
+		return t.print(cmd.OutOrStdout(), log, table{rows: [][]string{
+			{"log of", cmp.Or(log.Organization, "the region")}, {"rows", fmt.Sprint(log.Rows)}, {"of these older than the chain", fmt.Sprint(log.Unchained)},
+			{"rows pruned before them", fmt.Sprint(log.Pruned)}, {"values erased", fmt.Sprint(log.Erased)},
+		}})
+	})
+	cmd.Flags().StringVar(&after, "after", "", "an earlier export `file`: also prove that the log was not rewritten since")
+	return cmd
+}
+
+// saving is a command that writes the answer of an operation to a file.
+func saving(t *target, verb string, o api.Row, short string) *cobra.Command {
+	var out string
+	cmd := commandFor(verb, o, short, func(cmd *cobra.Command, args []string, _ any) error {
+		c, path, err := t.find(cmd, o, args)
+		if err != nil {
+			return err
+		}
+		body, err := c.open(cmd.Context(), path)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		_, err = writeOut(cmd, out, func(w io.Writer) error {
+			_, err := io.Copy(w, body)
+			return err
+		})
+		return err
+	})
+	cmd.Flags().StringVar(&out, "out", "-", "`file` to write, - for standard output")
+	return cmd
+}
+
+// statements reads a file that a node has signed.
+type statements func(file string) (seal.Statement, error)
+
+// maxStatement is above the largest audit log.
+const maxStatement = 1 << 30
+
+// verifying is a command that checks a signed file against a region's CA.
+func verifying(short string, run func(cmd *cobra.Command, read statements, file string) error) *cobra.Command {
+	cmd := &cobra.Command{Use: "verify FILE", Short: short, Args: Arguments(cobra.ExactArgs(1))}
+	ca := cmd.Flags().String("ca", "ca.pem", "the region's CA `file`, which the operator gives you")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		authorities, err := seal.LoadAuthorities(*ca)
+		if err != nil {
+			return fmt.Errorf("--ca: %w", err)
+		}
+		return run(cmd, func(file string) (s seal.Statement, err error) {
+			f, err := openOr(file, cmd.InOrStdin())
+			if err != nil {
+				return s, err
+			}
+			defer f.Close()
+			text, err := io.ReadAll(io.LimitReader(f, maxStatement))
+			if err == nil {
+				text, err = textfile.Decode(text)
+			}
+			if err == nil {
+				s, err = authorities.Verify(text)
+			}
+			if err != nil {
+				return s, fmt.Errorf("%s: %w", file, err)
+			}
+			return s, nil
+		}, args[0])
+	}
+	return cmd
+}
+
+func (read statements) auditLog(file string) (seal.Statement, *auditfile.Log, error) {
+	s, err := read(file)
+	if err != nil {
+		return s, nil, err
+	}
+	log, err := auditfile.Verify(s.Text)
+	if err != nil {
+		return s, nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return s, log, nil
+}
+
+func signedBy(s *seal.Statement) string {
+	return fmt.Sprintf("Unchanged since node %s of region %s, cluster %s, signed it at %s.", s.By.Node, s.By.Region, s.By.Cluster, second(s.At))
+}

@@ -1,0 +1,51 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"time"
+
+	"domicile/cmd/domicile/node/config"
+	"domicile/internal/seal"
+	"domicile/internal/textfile"
+)
+
+// keyringPatience leaves the clients of key services time for their own retries; they wait a minute for each try.
+const keyringPatience = 4 * time.Minute
+
+// loadKeyring reads the key ring from its file, or from what its command prints.
+func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) {
+	if len(cfg.KeyringCommand) == 0 {
+		return seal.LoadKeyring(cfg.KeyringFile)
+	}
+	var ring *seal.Keyring
+	text, err := outputOf(ctx, cfg.KeyringCommand)
+	if err == nil {
+		ring, err = seal.ParseKeyring(text)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("keyring_command %s: %w", cfg.KeyringCommand[0], err)
+	}
+	return ring, nil
+}
+
+func outputOf(ctx context.Context, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, keyringPatience, fmt.Errorf("no answer within %s", keyringPatience))
+	defer cancel()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Stderr = os.Stderr // it knows best why it fails
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, func() { _ = out.Close() })() // a child of the command may hold it open
+	text, err := textfile.From(out, "its output")
+	_ = out.Close()
+	return text, cmp.Or(context.Cause(ctx), err, cmd.Wait())
+}

@@ -1,0 +1,160 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/internal/api"
+	"domicile/internal/egress"
+	"domicile/internal/newfile"
+	"domicile/internal/release"
+	"domicile/internal/seal"
+)
+
+// calledAtOnce keeps an answer within a frame of the peer link.
+const calledAtOnce = 1000
+
+// describe is this node's part of the residency report.
+func (n *node) describe(from int) ([]byte, error) {
+	machine, _ := os.Hostname()              // or it is not known
+	mounts, _ := os.ReadFile("/proc/mounts") // likewise
+	keyring := "file " + n.cfg.KeyringFile
+	if len(n.cfg.KeyringCommand) > 0 {
+		keyring = "command " + n.cfg.KeyringCommand[0] // its arguments may be secret
+	}
+	called := egress.Called.Rows()
+	return json.Marshal(api.NodeReport{
+		Version: release.Version(), Machine: machine, Volume: volumeOf(n.cfg.DataDir, string(mounts)),
+		KeyringFrom: keyring, Keys: n.keys.keyring.IDs(), ActiveKey: n.keys.keyring.ActiveID(), Resealed: n.cluster.Resealed(),
+		OperatorToken: n.keys.live.operatorHash() != [32]byte{}, Allowed: n.allowed(),
+		Since: n.countsSince, Called: called[min(from, len(called)):min(from+calledAtOnce, len(called))],
+	})
+}
+
+// allowed has a row for each kind of destination.
+func (n *node) allowed() []api.Allowed {
+	cfg := &n.cfg
+	row := func(kind egress.Kind, gets string, to ...string) api.Allowed {
+		return api.Allowed{Kind: string(kind), Gets: gets, To: strings.Join(slices.DeleteFunc(to, func(s string) bool { return s == "" }), ", ")}
+	}
+	chosen := func(ports []uint16, private []netip.Prefix) string {
+		to := fmt.Sprint("public addresses at ports ", append([]uint16{443}, ports...))
+		if len(private) > 0 {
+			to += fmt.Sprint(", also in ", private)
+		}
+		if cfg.Dev {
+			to += ", port 80, and this machine"
+		}
+		return to
+	}
+	return []api.Allowed{
+		row(egress.ToPeer, "all data", "nodes with a certificate of this cluster"),
+		row(egress.ToBackup, "all data, encrypted", cfg.Backup.To, hostOf(cfg.Backup.S3.Endpoint)),
+		row(egress.ToProvider, "sign-in codes, client credentials", chosen(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
+		row(egress.ToApplication, "events about people, logs, logouts", chosen(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
+		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
+		row(egress.ToPhone, "telephone numbers, codes", hostOf(cfg.Phone.Webhook)),
+		row(egress.ToTelemetry, "logs, metrics, traces", hostOf(cfg.Log.Endpoint), hostOf(cfg.Metrics.Endpoint), hostOf(cfg.Traces.Endpoint)),
+		row(egress.ToDNS, "host and domain names", append([]string{"the system's name servers"}, cfg.DNS.Servers...)...),
+	}
+}
+
+// hostOf leaves out what may be secret in an address.
+func hostOf(address string) string {
+	if u, err := url.Parse(address); err == nil {
+		return u.Host
+	}
+	return ""
+}
+
+// volumeOf names a directory, and the file system that it is on.
+func volumeOf(dir, mounts string) string {
+	if whole, err := filepath.Abs(dir); err == nil {
+		dir = whole
+	}
+	if real, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = real
+	}
+	volume, longest := dir, 0
+	for line := range strings.Lines(mounts) {
+		if f := strings.Fields(line); len(f) > 2 && len(f[1]) >= longest && strings.HasPrefix(dir+"/", strings.TrimSuffix(f[1], "/")+"/") {
+			volume, longest = fmt.Sprintf("%s on %s (%s)", dir, f[0], f[2]), len(f[1])
+		}
+	}
+	return volume
+}
+
+// savedCalls is the sealed file in which the count of calls outlasts restarts.
+type savedCalls struct {
+	Since  time.Time    `json:"since"`
+	Called []api.Called `json:"called"`
+}
+
+func (n *node) callsFile() (string, *seal.Box) {
+	return filepath.Join(n.cfg.DataDir, "destinations"), n.keys.keyring.Box("destinations", n.keys.credentials.Identity().String())
+}
+
+// loadCalls goes on with the count from before the start. Without it, the report says that counting began now.
+func (n *node) loadCalls() {
+	file, box := n.callsFile()
+	saved := savedCalls{Since: time.Now().UTC().Truncate(time.Second)}
+	text, err := os.ReadFile(file)
+	if err == nil {
+		text, err = box.Open(nil, text, nil)
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &saved)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		n.logger.Warn("destinations are counted anew", "error", err)
+	}
+	n.countsSince = saved.Since
+	for _, row := range saved.Called {
+		egress.Called.Add(row)
+	}
+}
+
+// keepCalls saves a new destination within a second, and the counts every few minutes and when ctx ends.
+func (n *node) keepCalls(ctx context.Context) {
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-egress.Called.Grew:
+		case <-time.After(5 * time.Minute):
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+		if err := n.saveCalls(); err != nil {
+			n.logger.Warn("save the count of destinations", "error", err)
+		}
+	}
+}
+
+func (n *node) saveCalls() error {
+	file, box := n.callsFile()
+	text, err := json.Marshal(savedCalls{n.countsSince, egress.Called.Rows()})
+	if err != nil {
+		return err
+	}
+	f, err := newfile.Create(file)
+	if err != nil {
+		return err
+	}
+	defer f.Abort()
+	if _, err := f.Write(box.Seal(nil, text, nil)); err != nil {
+		return err
+	}
+	return f.Close()
+}

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"domicile/cmd/domicile/cli"
+	"domicile/internal/seal"
+	"domicile/internal/textfile"
+)
+
+func newPKIAuthorityCommand(out *cli.Output) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rotate-ca", Short: "Replace a region's CA while it runs", Args: cli.Arguments(cobra.NoArgs),
+		Long: "Adds a new CA of the same cluster to ca.pem, and replaces ca.key. Give ca.pem to every node, and then new certificates\n" +
+			"(pki node --replace). Run it again with --finish to drop the old CA, and distribute ca.pem again.",
+	}
+	dir := cmd.Flags().String("dir", ".", "directory with ca.pem")
+	finish := cmd.Flags().Bool("finish", false, "drop all CAs but the newest")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		file := filepath.Join(*dir, "ca.pem")
+		authorities, err := seal.LoadAuthorities(file)
+		if err != nil {
+			return err
+		}
+		said := "added a CA"
+		if *finish {
+			said = fmt.Sprint("older CAs dropped: ", authorities.DropOlder())
+			err = cli.WriteBytes(cmd.Context(), file, authorities.Encode())
+		} else {
+			err = addAuthority(cmd.Context(), *dir, authorities.Encode())
+		}
+		if err != nil {
+			return err
+		}
+		return out.Done(cmd.OutOrStdout(), "%s; give %s to every node", said, file)
+	}
+	return cmd
+}
+
+// addAuthority needs no old key, so it also replaces one that is lost, and can be repeated if it is interrupted.
+func addAuthority(ctx context.Context, dir string, present []byte) error {
+	certificate, key, err := seal.RenewAuthority(present, time.Now())
+	if err == nil {
+		err = cli.WriteBytes(ctx, filepath.Join(dir, "ca.key"), []byte(key.Reveal()))
+	}
+	if err != nil {
+		return err
+	}
+	return cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, present...))
+}
+
+func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke CERTIFICATE-FILE", Short: "Revoke a node's certificate in ca.pem", Args: cli.Arguments(cobra.ExactArgs(1)),
+		Example: "domicile pki revoke pki/us-3.pem --dir pki",
+	}
+	dir := cmd.Flags().String("dir", ".", "directory with ca.pem and ca.key")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		file := filepath.Join(*dir, "ca.pem")
+		authorities, err := seal.LoadAuthorities(file)
+		if err != nil {
+			return err
+		}
+		key, err := seal.ReadKeyFile(filepath.Join(*dir, "ca.key"))
+		if err != nil {
+			return fmt.Errorf("read the CA's key: %w", err)
+		}
+		certificate, err := textfile.Read(args[0])
+		if err != nil {
+			return err
+		}
+		node, err := authorities.Revoke(key, certificate, time.Now())
+		if err != nil {
+			return fmt.Errorf("revoke %s: %w", args[0], err)
+		}
+		if err := cli.WriteBytes(cmd.Context(), file, authorities.Encode()); err != nil {
+			return err
+		}
+		return out.Done(cmd.OutOrStdout(), "revoked this certificate of %s; give %s to every node", node.Node, file)
+	}
+	return cmd
+}

@@ -1,0 +1,173 @@
+package auditfile
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+const format = 1
+
+// header is the first line.
+type header struct {
+	Format       int    `json:"domicile_audit"`
+	Organization string `json:"organization"` // empty: the region's own log
+}
+
+// line is a row.
+type line struct {
+	ID           string            `json:"id"`
+	At           time.Time         `json:"at"`
+	Actor        string            `json:"actor"`
+	Event        string            `json:"event"`
+	Organization string            `json:"organization,omitempty"`
+	Subject      string            `json:"subject"`
+	Detail       string            `json:"detail"`
+	Changes      []api.AuditChange `json:"changes,omitempty"`
+	Number       uint64            `json:"number,omitempty"`
+	Previous     string            `json:"previous,omitempty"`
+	Salts        []string          `json:"salts,omitempty"`
+	Hash         string            `json:"hash,omitempty"`
+}
+
+// erased stands before a digest that has taken the place of a salt.
+const erased = "erased:"
+
+// Write returns the file of a log, whose rows come oldest first.
+func Write(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, error) {
+	var file bytes.Buffer
+	lines := json.NewEncoder(&file)
+	err := lines.Encode(header{format, organization})
+	for row := range rows {
+		err = errors.Join(err, lines.Encode(lineOf(row)))
+	}
+	return file.Bytes(), err
+}
+
+func lineOf(row *directory.AuditRow) line {
+	l := line{
+		ID: directory.Pair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Organization: string(row.Organization),
+		Subject: row.Subject, Detail: row.Detail,
+	}
+	for _, change := range row.Changes {
+		l.Changes = append(l.Changes, api.AuditChange{Field: change.Field, Old: change.Old, New: change.New})
+	}
+	if row.Linked() {
+		l.Number, l.Previous, l.Hash = row.Number, hexOf(row.Previous), hexOf(row.Hash())
+	}
+	for _, value := range row.Values {
+		salt := hex.EncodeToString(value.Bytes[:])
+		if value.Erased {
+			salt = erased + salt
+		}
+		l.Salts = append(l.Salts, salt)
+	}
+	return l
+}
+
+func hexOf(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
+
+// row reads a line. What is malformed in it gives another hash.
+func (l *line) row() *directory.AuditRow {
+	row := &directory.AuditRow{
+		At: directory.Time(l.At.UnixMicro()), Actor: l.Actor, Event: l.Event, Organization: directory.OrganizationID(l.Organization),
+		Subject: l.Subject, Detail: l.Detail, AuditLink: directory.AuditLink{Number: l.Number, Values: make([]directory.AuditValue, len(l.Salts))},
+	}
+	read := func(to []byte, text string) {
+		raw, _ := hex.DecodeString(text)
+		copy(to, raw)
+	}
+	row.Seq, row.Ordinal, _ = directory.ParsePair(l.ID)
+	read(row.Previous[:], l.Previous)
+	for _, change := range l.Changes {
+		row.Changes = append(row.Changes, directory.AuditChange{Field: change.Field, Old: change.Old, New: change.New})
+	}
+	for i, salt := range l.Salts {
+		salt, row.Values[i].Erased = strings.CutPrefix(salt, erased)
+		read(row.Values[i].Bytes[:], salt)
+	}
+	return row
+}
+
+// Log is a file whose chains are unbroken.
+type Log struct {
+	Organization string `json:"organization"`
+	Rows         int    `json:"rows"`
+	Unchained    int    `json:"unchained"` // rows from before logs were chains
+	Erased       int    `json:"erased"`    // values
+	Pruned       uint64 `json:"pruned"`    // rows before the first ones
+
+	chains [directory.AuditChains][]*directory.AuditRow
+}
+
+// Verify reads a file, and says where a row was changed, removed, added or moved.
+func Verify(file []byte) (*Log, error) {
+	first, rest, _ := bytes.Cut(file, []byte("\n"))
+	var h header
+	if json.Unmarshal(first, &h) != nil || h.Format != format {
+		return nil, errors.New("it is not an export of an audit log, or one of a newer release")
+	}
+	log := &Log{Organization: h.Organization}
+	for text := range bytes.Lines(rest) {
+		if err := log.add(text); err != nil {
+			return nil, fmt.Errorf("line %d %w", log.Rows+2, err)
+		}
+		log.Rows++
+	}
+	return log, nil
+}
+
+func (log *Log) add(text []byte) error {
+	var l line
+	if json.Unmarshal(text, &l) != nil {
+		return errors.New("is damaged")
+	}
+	row := l.row()
+	switch chain := log.chains[row.Chain()]; {
+	case l.Number == 0 && log.Unchained == log.Rows:
+		log.Unchained++
+		return nil
+	case !row.Linked() || hexOf(row.Hash()) != l.Hash:
+		return errors.New("was changed: it does not match its hash")
+	case len(chain) == 0:
+		log.Pruned += row.Number - 1
+	case row.Previous != chain[len(chain)-1].Hash():
+		return errors.New("does not follow the row before it: one is missing, or was changed")
+	}
+	log.chains[row.Chain()] = append(log.chains[row.Chain()], row)
+	for _, value := range row.Values {
+		if value.Erased {
+			log.Erased++
+		}
+	}
+	return nil
+}
+
+// Continues checks that a log has not been rewritten since an earlier export: the last row of each chain then is part of it now.
+func (log *Log) Continues(earlier *Log) error {
+	if log.Organization != earlier.Organization {
+		return errors.New("the earlier export is of another log")
+	}
+	for chain, rows := range earlier.chains {
+		if len(rows) == 0 {
+			continue
+		}
+		last := rows[len(rows)-1]
+		hash := last.Hash()
+		if !slices.ContainsFunc(log.chains[chain], func(row *directory.AuditRow) bool {
+			return row.Previous == hash || row.Seq == last.Seq && row.Hash() == hash
+		}) {
+			return fmt.Errorf("it does not continue row %s of the earlier export: the log was rewritten or restored, or that row is pruned by now", directory.Pair(last.Seq, last.Ordinal))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,139 @@
+package residency
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+func (s *Service) keyring(ctx context.Context, at api.At, none api.None) (api.Keyring, error) {
+	report, err := s.report(ctx, at, none)
+	return report.Keyring, err
+}
+
+// kept are the scheduled backups.
+type kept struct {
+	list    []api.Backup
+	keys    []string // of each that says so
+	unknown []string
+}
+
+// backups asks each backup for its key. A mount that hangs ignores contexts, so that is done on the side.
+func (s *Service) backups(ctx context.Context) kept {
+	if s.Backups == nil {
+		return kept{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	silent, answer := kept{unknown: []string{s.Backups.Place.String()}}, make(chan kept, 1)
+	go func() {
+		var k kept
+		files, err := s.Backups.List(ctx)
+		if err != nil {
+			k = silent
+		}
+		for _, file := range files {
+			k.list = append(k.list, api.Backup(file))
+			if key, err := s.Backups.Key(ctx, file.Name); err == nil {
+				k.keys = append(k.keys, key)
+			} else {
+				k.unknown = append(k.unknown, file.Name)
+			}
+		}
+		answer <- k
+	}()
+	select {
+	case k := <-answer:
+		return k
+	case <-ctx.Done():
+		return silent
+	}
+}
+
+// owners lists who has secrets: the region, and each organization, also one that has left a webhook behind.
+func owners(view *state.View) []directory.OrganizationID {
+	all := []directory.OrganizationID{""}
+	for o := range view.Organizations() {
+		all = append(all, o.Record().ID)
+	}
+	for webhook := range view.Webhooks() {
+		all = append(all, webhook.Organization)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
+	ring, keys := api.Keyring{Unknown: backups.unknown}, make(map[string]*api.SealingKey)
+	key := func(id string) *api.SealingKey {
+		if keys[id] == nil {
+			keys[id] = &api.SealingKey{ID: id}
+		}
+		return keys[id]
+	}
+	for _, node := range nodes {
+		for _, id := range node.Keys {
+			if k := key(id); id == node.ActiveKey {
+				k.Active = append(k.Active, node.Node)
+			}
+		}
+		if !node.Resealed {
+			ring.Unknown = append(ring.Unknown, node.Node)
+		}
+	}
+	for _, owner := range owners(view) {
+		for _, secret := range view.Secrets(owner) {
+			key(secret.Sealed.KeyID()).Secrets++
+		}
+	}
+	for _, id := range backups.keys {
+		key(id).Backups++
+	}
+	for _, id := range slices.Sorted(maps.Keys(keys)) {
+		k := keys[id]
+		k.Unused = len(k.Active)+k.Secrets+k.Backups+len(ring.Unknown) == 0
+		ring.Keys = append(ring.Keys, *k)
+	}
+	return ring
+}
+
+func (s *Service) reseal(ctx context.Context, at api.At, none api.None) (api.Keyring, error) {
+	for _, node := range s.nodes(ctx) {
+		if node.ActiveKey != s.Keyring.ActiveID() {
+			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "%s does not answer, or has another active key; restart every node with the same key ring first", node.Node)
+		}
+	}
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Keyring{}, err
+	}
+	for _, owner := range owners(view) {
+		if p := s.resealed(view, owner); len(p.Secrets) > 0 {
+			if _, err := s.Put(ctx, command.Command{Organization: owner, Actor: at.Actor, Payload: p}); err != nil {
+				return api.Keyring{}, err
+			}
+		}
+	}
+	return s.keyring(ctx, at, none)
+}
+
+// resealed seals anew what an owner has under other keys. What does not open stays, and is still counted under its key.
+func (s *Service) resealed(view *state.View, owner directory.OrganizationID) *command.Reseal {
+	p := new(command.Reseal)
+	for _, old := range view.Secrets(owner) {
+		place := old.Row.In(view.Identity().Region, view.Identity().Cluster, owner)
+		text, err := s.Keyring.Open(place, *old.Sealed)
+		if err != nil || old.Sealed.KeyID() == s.Keyring.ActiveID() {
+			continue
+		}
+		if sealed, err := s.Keyring.Seal(place, text); err == nil {
+			p.Secrets = append(p.Secrets, directory.Resealed{Old: *old.Sealed, New: sealed})
+		}
+	}
+	return p
+}

@@ -1,0 +1,104 @@
+package directory
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// AuditChain is a part of an audit log whose rows are pruned oldest first. Each has a hash chain of its own, so pruning leaves no gap in it.
+type AuditChain uint8
+
+// The chains.
+const (
+	ChainOther AuditChain = iota
+	ChainMany             // rows of which there may be as many as people, or in the region's log as organizations
+	ChainGone             // in the region's log: the last row of each organization
+	AuditChains
+)
+
+// Chain returns the one that a row is in.
+func (r *AuditRow) Chain() AuditChain {
+	switch {
+	case r.Event == AuditOrganizationDeleted || r.Event == AuditOrganizationMoved:
+		return ChainGone
+	case r.Organization != "" || len(r.Changes) > 0 && strings.HasPrefix(r.Event, "user."):
+		return ChainMany
+	}
+	return ChainOther
+}
+
+// AuditLink ties a row to the one before it.
+type AuditLink struct {
+	Number   uint64 // in its chain, from 1; 0: the row is older than chains
+	Previous Hash
+	Values   []AuditValue // for subject, detail, and the old and new value of each change
+}
+
+// AuditValue stands for a text that may have to be erased. While the text is there, Bytes are its salt. Afterwards they are its digest, from which
+// nobody can guess the text without the salt.
+type AuditValue struct {
+	Erased bool
+	Bytes  [20]byte
+}
+
+// digest returns what the hash of a row has of a text.
+func (v AuditValue) digest(text string) [20]byte {
+	if v.Erased {
+		return v.Bytes
+	}
+	sum := sha256.Sum256(append(v.Bytes[:], asJSON(text)...))
+	return [20]byte(sum[:])
+}
+
+// asJSON returns a text as it is after an export: bytes that are no UTF-8 are replaced.
+func asJSON(text string) string { return string([]rune(text)) }
+
+// Follow links a new row to the last one of its chain; nil: there is none. Its salts follow from a secret that is forgotten.
+func (r *AuditRow) Follow(last *AuditRow, secret []byte) {
+	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.texts()))}
+	if last != nil {
+		r.Number, r.Previous = last.Number+1, last.Hash()
+	}
+	for i := range r.Values {
+		sum := sha256.Sum256(fmt.Appendf(nil, "audit salt %d %x", i, secret))
+		r.Values[i].Bytes = [20]byte(sum[:])
+	}
+}
+
+// Linked reports whether a row has all that its hash is made of.
+func (r *AuditRow) Linked() bool { return r.Number != 0 && len(r.Values) == len(r.texts()) }
+
+// Hash covers a Linked row and all before it in its chain; docs/audit.md has the format.
+func (r *AuditRow) Hash() Hash {
+	parts := []string{
+		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), Pair(r.Seq, r.Ordinal), strconv.FormatInt(int64(r.At), 10),
+		r.Actor, r.Event, string(r.Organization),
+	}
+	for _, change := range r.Changes {
+		parts = append(parts, change.Field)
+	}
+	for i, text := range r.texts() {
+		parts = append(parts, fmt.Sprintf("%x", r.Values[i].digest(*text)))
+	}
+	h := sha256.New()
+	for _, part := range parts {
+		fmt.Fprintf(h, "%d:%s", len(asJSON(part)), asJSON(part))
+	}
+	return Hash(h.Sum(nil))
+}
+
+// keepHash gives a row, in which texts were erased, the hash that it had before.
+func (r *AuditRow) keepHash(before *AuditRow) {
+	if !before.Linked() {
+		return
+	}
+	r.Values = append([]AuditValue(nil), r.Values...)
+	now := r.texts()
+	for i, was := range before.texts() {
+		if *was != *now[i] {
+			r.Values[i] = AuditValue{Erased: true, Bytes: r.Values[i].digest(*was)}
+		}
+	}
+}

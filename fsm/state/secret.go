@@ -1,0 +1,64 @@
+package state
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+
+	"domicile/fsm/directory"
+)
+
+// Secrets lists the sealed secrets of an organization, or without one those of the region itself. They must not be changed.
+func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret) {
+	for table := range tablesIn(regionParts) {
+		all = append(all, table.secretsAt(t, owner)...)
+	}
+	if o, ok := t.Organization(owner); ok {
+		for table := range tablesIn(organizationParts) {
+			all = append(all, table.secretsAt(o, owner)...)
+		}
+	}
+	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
+}
+
+// Reseal exchanges sealed secrets of an owner for others that say the same, so versions stay.
+func (s *State) Reseal(owner directory.OrganizationID, by []directory.Resealed) {
+	for table := range tablesIn(regionParts) {
+		table.reseal(s, owner, by)
+	}
+	if o, ok := s.Write(owner); ok {
+		for table := range tablesIn(organizationParts) {
+			table.reseal(o, owner, by)
+		}
+	}
+}
+
+// withSecrets iterates over an owner's records, if the table has secrets.
+func (t *table[P]) withSecrets(at place, owner directory.OrganizationID) iter.Seq[P] {
+	switch {
+	case t.secrets == nil:
+		return t.none.rows.All()
+	case t.organization == nil && owner == "":
+		return t.all(at)
+	}
+	return t.of(at, owner)
+}
+
+func (t *table[P]) secretsAt(at place, owner directory.OrganizationID) (all []directory.Secret) {
+	for record := range t.withSecrets(at, owner) {
+		all = append(all, t.secrets(record)...)
+	}
+	return all
+}
+
+func (t *table[P]) reseal(at writer, owner directory.OrganizationID, by []directory.Resealed) {
+	for _, record := range slices.Collect(t.withSecrets(at, owner)) {
+		next := t.clone(record)
+		for _, secret := range t.secrets(next) {
+			if i := slices.IndexFunc(by, func(r directory.Resealed) bool { return bytes.Equal(r.Old, *secret.Sealed) }); i >= 0 {
+				*secret.Sealed = by[i].New
+			}
+		}
+		t.Put(at, next)
+	}
+}

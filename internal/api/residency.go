@@ -1,0 +1,96 @@
+package api
+
+import "time"
+
+// ResidencyOperations tell where a region's data is, and under which keys.
+type ResidencyOperations struct {
+	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Get where the region's data is, whom its nodes call, and who administers it"`
+	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Get the residency report, signed" is:"media=text/plain"`
+	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get what is sealed with each key of the key ring"`
+	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Seal all stored secrets with the active key" is:"refuses=409" more:"Every node must answer, and have the same active key. Repeat the request if it takes too long: it continues."`
+}
+
+// ResidencyTitle is the first line of a signed report.
+const ResidencyTitle = "Data residency report"
+
+// Residency is what an auditor wants to know of a cluster.
+type Residency struct {
+	Region         string        `json:"region"`
+	Name           string        `json:"name"`
+	Cluster        string        `json:"cluster"`
+	Organizations  int           `json:"organizations"`
+	Nodes          []NodeReport  `json:"nodes"`
+	Backups        []Backup      `json:"backups" doc:"Those that are kept by schedule."`
+	Keyring        Keyring       `json:"keyring"`
+	Administrators []RegionAdmin `json:"administrators" doc:"The region's own keys."`
+	Transfers      []Transfer    `json:"transfers" doc:"Backups and archives that were downloaded, and organizations that moved, as far back as the audit log reaches."`
+}
+
+// NodeReport is what a node says of itself.
+type NodeReport struct {
+	Node    string `json:"node"`
+	Address string `json:"address"`
+	Problem string `json:"problem,omitempty" doc:"Why the rest is missing."`
+
+	Version       string    `json:"version"`
+	Machine       string    `json:"machine" doc:"Its host name."`
+	Volume        string    `json:"volume" doc:"The data directory, and the file system that has it."`
+	KeyringFrom   string    `json:"keyring_from"`
+	Keys          []string  `json:"keys" doc:"The ids of those in its key ring."`
+	ActiveKey     string    `json:"active_key"`
+	Resealed      bool      `json:"resealed" doc:"Its log and snapshots need no key but the active one."`
+	OperatorToken bool      `json:"operator_token" doc:"It takes the operator's token."`
+	Allowed       []Allowed `json:"allowed"`
+	Since         time.Time `json:"counts_since"`
+	Called        []Called  `json:"called"`
+}
+
+// Allowed is a kind of destination, and where the configuration lets a node call for it.
+type Allowed struct {
+	Kind string `json:"kind"`
+	Gets string `json:"gets" doc:"What is sent there."`
+	To   string `json:"to" doc:"Empty: nobody is called."`
+}
+
+// Called is a destination that a node has dialled.
+type Called struct {
+	Kind    string    `json:"kind"`
+	Host    string    `json:"host"`
+	Address string    `json:"address" doc:"IP address and port."`
+	Count   uint64    `json:"count" doc:"Connections, or DNS questions."`
+	First   time.Time `json:"first_at"`
+	Last    time.Time `json:"last_at"`
+}
+
+// RegionAdmin is a key that acts for the operator.
+type RegionAdmin struct {
+	ID       string     `json:"id"`
+	Name     string     `json:"name"`
+	Rights   []string   `json:"rights" doc:"None: all."`
+	LastUsed *time.Time `json:"last_used_at"`
+	LastIP   string     `json:"last_ip"`
+}
+
+// Transfer is a time when data was carried out of the cluster, or into it.
+type Transfer struct {
+	At      time.Time `json:"at"`
+	Actor   string    `json:"actor"`
+	Event   string    `json:"event"`
+	Subject string    `json:"subject"`
+	Cluster string    `json:"cluster" doc:"The other one, with its region."`
+}
+
+// Keyring says what still needs each key.
+type Keyring struct {
+	Keys    []SealingKey `json:"keys"`
+	Unknown []string     `json:"unknown" doc:"Nodes and backups of which it is not known which keys they need."`
+}
+
+// SealingKey is a key of the key ring.
+type SealingKey struct {
+	ID      string   `json:"id"`
+	Active  []string `json:"active_on" doc:"The nodes that seal with it."`
+	Secrets int      `json:"secrets"`
+	Backups int      `json:"backups" doc:"Of those that are kept by schedule."`
+	Unused  bool     `json:"unused" doc:"Nothing is left under it."`
+}

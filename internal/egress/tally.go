@@ -1,0 +1,102 @@
+package egress
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http/httptrace"
+	"slices"
+	"sync"
+	"time"
+
+	"domicile/internal/api"
+)
+
+// Kind says why a node calls somebody.
+type Kind string
+
+// Every connection that a node opens has one of these kinds.
+const (
+	ToPeer        Kind = "peer"
+	ToDNS         Kind = "dns"
+	ToProvider    Kind = "identity-provider"
+	ToApplication Kind = "application"
+	ToMail        Kind = "mail"
+	ToPhone       Kind = "phone"
+	ToBackup      Kind = "backup"
+	ToTelemetry   Kind = "telemetry"
+)
+
+// Called counts whom this process has called. There is one, as there is one net.DefaultResolver.
+var Called = NewTally()
+
+// Counting returns a context under which Called counts each address that is dialled, whether or not it answers.
+func Counting(ctx context.Context, kind Kind, host string) context.Context {
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
+		if !errors.Is(err, ErrRefusedAddress) { // no packet left
+			Called.count(kind, host, address)
+		}
+	}})
+}
+
+// Dial opens a counted connection to an address that the operator chose, so without a guard.
+func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(Counting(ctx, kind, address), network, address)
+}
+
+// Tenants choose hosts, and hosts change their addresses. Beyond these numbers of rows, new addresses and then new hosts are counted together.
+const (
+	maxAddresses = 30_000
+	maxHosts     = 40_000
+	others       = "others"
+)
+
+// Tally counts calls by destination. It is safe for concurrent use.
+type Tally struct {
+	// Grew has a value once there is a new destination.
+	Grew chan struct{}
+
+	mu    sync.Mutex
+	rows  []api.Called      // in the order in which they came; guarded by mu
+	index map[[3]string]int // guarded by mu
+}
+
+// NewTally makes an empty one.
+func NewTally() *Tally { return &Tally{Grew: make(chan struct{}, 1), index: make(map[[3]string]int)} }
+
+func (t *Tally) count(kind Kind, host, address string) {
+	now := time.Now().UTC().Truncate(time.Second)
+	t.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
+}
+
+// Add counts calls, also those from before a restart.
+func (t *Tally) Add(c api.Called) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	key := [3]string{c.Kind, c.Host, c.Address}
+	if _, known := t.index[key]; !known && len(t.rows) >= maxAddresses {
+		key[2] = others
+	}
+	if _, known := t.index[key]; !known && len(t.rows) >= maxHosts {
+		key[1] = others
+	}
+	if i, known := t.index[key]; known {
+		row := &t.rows[i]
+		row.Count += c.Count
+		row.First, row.Last = slices.MinFunc([]time.Time{row.First, c.First}, time.Time.Compare), slices.MaxFunc([]time.Time{row.Last, c.Last}, time.Time.Compare)
+		return
+	}
+	c.Host, c.Address = key[1], key[2]
+	t.index[key], t.rows = len(t.rows), append(t.rows, c)
+	select {
+	case t.Grew <- struct{}{}:
+	default:
+	}
+}
+
+// Rows returns all destinations. Later calls return them in the same order, with new ones at the end.
+func (t *Tally) Rows() []api.Called {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.rows)
+}

@@ -1,0 +1,163 @@
+package seal
+
+import (
+	"crypto"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"time"
+
+	"domicile/internal/textfile"
+)
+
+const (
+	blockCertificate = "CERTIFICATE"
+	blockRevocations = "X509 CRL"
+)
+
+// Authorities is what a CA file says: who signs the certificates of one cluster, and which of these are revoked. The file is trusted as a whole,
+// so a revocation counts whichever authority signed it, and never expires.
+type Authorities struct {
+	Identity     Identity
+	certificates []*x509.Certificate // the one that signs new certificates first
+	revocations  []*x509.RevocationList
+}
+
+// LoadAuthorities reads a CA file from disk.
+func LoadAuthorities(path string) (*Authorities, error) {
+	raw, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAuthorities(raw)
+}
+
+// ParseAuthorities reads a CA file.
+func ParseAuthorities(raw []byte) (*Authorities, error) {
+	a := new(Authorities)
+	for block, rest := pem.Decode(raw); block != nil; block, rest = pem.Decode(rest) {
+		if err := a.add(block); err != nil {
+			return nil, fmt.Errorf("authorities: %w", err)
+		}
+	}
+	if len(a.certificates) == 0 {
+		return nil, errors.New("authorities: found no certificate in PEM")
+	}
+	return a, nil
+}
+
+func (a *Authorities) add(block *pem.Block) error {
+	if block.Type == blockRevocations {
+		list, err := x509.ParseRevocationList(block.Bytes)
+		a.revocations = append(a.revocations, list)
+		return err
+	}
+	if block.Type != blockCertificate {
+		return fmt.Errorf("found a PEM block %q among the certificates", block.Type)
+	}
+	certificate, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		return err
+	}
+	identity, err := AuthorityIdentity(certificate)
+	if err != nil {
+		return err
+	}
+	if len(a.certificates) > 0 && !identity.SamePlace(a.Identity) {
+		return foreignError(identity, a.Identity)
+	}
+	a.Identity, a.certificates = identity, append(a.certificates, certificate)
+	return nil
+}
+
+// Encode writes the CA file.
+func (a *Authorities) Encode() (raw []byte) {
+	for _, certificate := range a.certificates {
+		raw = append(raw, pem.EncodeToMemory(&pem.Block{Type: blockCertificate, Bytes: certificate.Raw})...)
+	}
+	for _, list := range a.revocations {
+		raw = append(raw, pem.EncodeToMemory(&pem.Block{Type: blockRevocations, Bytes: list.Raw})...)
+	}
+	return raw
+}
+
+// DropOlder keeps only the authority that signs new certificates, and counts those that go.
+func (a *Authorities) DropOlder() int {
+	older := len(a.certificates) - 1
+	a.certificates = a.certificates[:1]
+	return older
+}
+
+// Revoke adds a revocation of a node's certificate, signed with the newest authority's key, and returns whose it is.
+func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identity, error) {
+	signer, err := tls.X509KeyPair(a.Encode(), []byte(key.Reveal()))
+	if err != nil {
+		return Identity{}, fmt.Errorf("authority: %w", err)
+	}
+	block, _ := pem.Decode(certPEM)
+	if block == nil || block.Type != blockCertificate {
+		return Identity{}, errors.New("found no certificate in PEM")
+	}
+	leaf, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		return Identity{}, err
+	}
+	node, err := a.nodeOf(leaf)
+	if err != nil || a.revoked(leaf) {
+		return node, err
+	}
+	der, err := x509.CreateRevocationList(rand.Reader, &x509.RevocationList{
+		Number: big.NewInt(int64(len(a.revocations) + 1)), ThisUpdate: now, NextUpdate: signer.Leaf.NotAfter,
+		RevokedCertificateEntries: []x509.RevocationListEntry{{SerialNumber: leaf.SerialNumber, RevocationTime: now}},
+	}, signer.Leaf, signer.PrivateKey.(crypto.Signer))
+	if err != nil {
+		return node, err
+	}
+	return node, a.add(&pem.Block{Type: blockRevocations, Bytes: der})
+}
+
+func (a *Authorities) revoked(leaf *x509.Certificate) bool {
+	return slices.ContainsFunc(a.revocations, func(list *x509.RevocationList) bool {
+		return slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(leaf.SerialNumber) == 0 })
+	})
+}
+
+// nodeOf returns which node of the cluster a certificate claims to be.
+func (a *Authorities) nodeOf(leaf *x509.Certificate) (Identity, error) {
+	node, err := CertificateIdentity(leaf)
+	if err == nil && !node.SamePlace(a.Identity) {
+		return Identity{}, foreignError(node, a.Identity)
+	}
+	return node, err
+}
+
+// Trust returns why a certificate that was accepted before is not any more.
+func (a *Authorities) Trust(leaf *x509.Certificate) error {
+	_, err := a.verify(leaf, x509.ExtKeyUsageAny, time.Now())
+	return err
+}
+
+// verify checks a node's certificate as of a time. The identity comes first, because "region eu, want us" tells an operator more than
+// "unknown authority"; then the chain, without which the identity would be a mere claim.
+func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at time.Time) (Identity, error) {
+	node, err := a.nodeOf(leaf)
+	if err != nil {
+		return Identity{}, err
+	}
+	roots := x509.NewCertPool()
+	for _, certificate := range a.certificates {
+		roots.AddCert(certificate)
+	}
+	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at}); err != nil {
+		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, err)
+	}
+	if a.revoked(leaf) {
+		return Identity{}, fmt.Errorf("certificate of %s: it is revoked", node.Node)
+	}
+	return node, nil
+}

@@ -1,0 +1,70 @@
+package seal
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A statement is a text that a node has signed with the key of its certificate. Its last line is the signature, so it stays one readable file.
+type signature struct {
+	At          time.Time `json:"signed_at"`
+	Certificate []byte    `json:"certificate"`
+	Signature   []byte    `json:"signature"`
+}
+
+// message is what is signed. No message of TLS begins so.
+func (s *signature) message(text []byte) []byte {
+	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
+}
+
+var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
+	signature x509.SignatureAlgorithm
+	hash      crypto.Hash
+}{x509.ECDSA: {x509.ECDSAWithSHA256, crypto.SHA256}, x509.RSA: {x509.SHA256WithRSA, crypto.SHA256}, x509.Ed25519: {x509.PureEd25519, 0}}
+
+// Sign makes a statement of whole lines.
+func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
+	pair := p.latest().pair
+	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
+	var err error
+	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.message(text), statementAlgorithms[pair.Leaf.PublicKeyAlgorithm].hash)
+	if err != nil {
+		return nil, fmt.Errorf("sign: %w", err)
+	}
+	line, err := json.Marshal(s)
+	return append(append(text, line...), '\n'), err
+}
+
+// Statement is what a node has said.
+type Statement struct {
+	Text []byte
+	By   Identity
+	At   time.Time
+}
+
+// Verify checks that a node of the cluster signed a statement, with a certificate that was valid then and is not revoked.
+func (a *Authorities) Verify(signed []byte) (Statement, error) {
+	signed = bytes.TrimRight(bytes.ReplaceAll(signed, []byte("\r\n"), []byte("\n")), " \t\n")
+	text := signed[:bytes.LastIndexByte(signed, '\n')+1]
+	var s signature
+	malformed := json.Unmarshal(signed[len(text):], &s)
+	leaf, err := x509.ParseCertificate(s.Certificate)
+	if malformed != nil || err != nil {
+		return Statement{}, errors.New("its last line is no signature: it is cut off, or something was added")
+	}
+	node, err := a.verify(leaf, x509.ExtKeyUsageAny, s.At)
+	if err != nil {
+		return Statement{}, fmt.Errorf("its signer is not trusted: %w", err)
+	}
+	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.message(text), s.Signature) != nil {
+		return Statement{}, errors.New("it was changed after it was signed")
+	}
+	return Statement{text, node, s.At}, nil
+}
