@@ -232,7 +232,7 @@ func (s *Service) deleteUser(ctx context.Context, at api.At, in api.UserDeletion
 	})
 }
 
-// locked reports whether only the identity provider may change what has a source. While SCIM is off nobody speaks for it, and people may.
+// locked reports whether only the identity provider may change what has a source. While SCIM is off, people may change it.
 func locked(o *state.Organization, source directory.Source) bool {
 	return source == directory.SourceSCIM && o.Record().SCIM != directory.SCIMOff
 }

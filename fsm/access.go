@@ -168,7 +168,7 @@ func (tx *applying) mayBeGiven(o *state.Organization, user *directory.User, gran
 }
 
 // putAccess changes no facts, so that putting the settings before it back restores everything: an override whose team the person is not in
-// by the new ones sleeps until then, or until the person's memberships change.
+// by the new ones has no effect until then, or until the person's memberships change.
 func putAccess(tx *applying, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {

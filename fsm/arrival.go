@@ -26,7 +26,9 @@ func stagePart(tx *applying, p *command.StagePart) (command.Result, *directory.E
 }
 
 func dropParts(tx *applying, _ *command.DropParts) (command.Result, *directory.Error) {
-	return command.Result{Changed: tx.state.DropParts(tx.organizationID)}, nil
+	tx.state.DropParts(tx.organizationID)
+	tx.state.NoteDiscard(tx.organizationID)
+	return tx.changed(tx.now), nil
 }
 
 // arrivals are what the audit logs call each kind.
@@ -58,6 +60,8 @@ func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) 
 		}
 	}
 	if p.Why == directory.ArrivalMoved {
+		tx.state.NoteArrival(tx.organizationID)
+		tx.message(directory.Message{Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: p.From.Region.Name})
 		state.Moves.Put(tx.state, &directory.Move{
 			Organization: tx.organizationID, State: directory.MoveArrived, Other: p.From, Frozen: p.Frozen, Modified: tx.now, Version: tx.seq,
 		})

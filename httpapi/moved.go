@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/gin-gonic/gin"
 
@@ -28,8 +29,11 @@ func (a *server) unlessMoved(next handler) handler {
 // whose returns the most exact of the names that a request has for an organization.
 func whose(c *gin.Context) string {
 	form := c.Request.Form
-	return cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), typedSlug(form.Get("organization")),
-		directory.EmailDomain(typedAddress(form.Get("email"))))
+	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), typedSlug(form.Get("organization")))
+	if named != "" || strings.HasPrefix(c.FullPath(), entranceInvited.path) { // the address of a guest says nothing about the host
+		return named
+	}
+	return directory.EmailDomain(typedAddress(form.Get("email")))
 }
 
 func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
@@ -37,8 +41,10 @@ func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
 	if len(move.Connections) == 0 {
 		link = move.Other.Region.Origin() + a.localLink(move.NewSlug, "")
 	}
+	frame := a.frame("Your organization has moved")
+	frame.Region = "" // its data did not stay here
 	return a.show(c, http.StatusMisdirectedRequest, ui.Message{
-		Frame: a.frame("Your organization has moved"), Tone: ui.ToneNotice, Heading: "Your organization has moved",
+		Frame: frame, Tone: ui.ToneNotice, Heading: "Your organization has moved",
 		Text: "It is now hosted in %s.", Values: []any{move.Other.Region.Name}, Advice: "Sign in there, and update your bookmarks.",
 		Action: "Go to sign-in", Link: link,
 	})

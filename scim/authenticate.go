@@ -146,7 +146,7 @@ func inQuotes(name string) string { return `"` + name + `"` }
 func (e *Engine) wrongRegion(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
-			return unauthenticated(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s",
+			return unauthenticated(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s or, if the organization has moved, a new token",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}

@@ -180,6 +180,11 @@ var notices = [...]notice{
 		happened: "The operator of the service has suspended your organization. Everybody was signed out. Owners can still sign in to the console.",
 		advice:   "Contact the operator of the service.",
 	}, {
+		kind: directory.MessageMove, detail: directory.DetailArrived, to: owner, page: move,
+		subject:  "{organization} has moved",
+		happened: "{organization} has moved from {subject} to its new location.",
+		advice:   "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
+	}, {
 		kind: directory.MessageMove, to: owner, page: move,
 		subject:  "Your consent is needed to move {organization}",
 		happened: "The operator of the service wants to move {organization} to {subject}.",

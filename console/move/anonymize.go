@@ -1,6 +1,7 @@
 package move
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,13 +35,21 @@ func anonymize(fork *state.State, o *state.Organization) {
 		})))
 		o.PutUser(old, user)
 	}
+	renamed := make(map[string]string)
 	for _, old := range slices.Collect(o.AllGroups()) {
 		name := withoutAddress(old.DisplayName, fmt.Sprint("Group ", old.Number))
+		renamed[old.DisplayNameKey] = directory.Fold(name)
 		o.PutGroup(old, &directory.Group{
 			ID: old.ID, Number: old.Number, Source: old.Source, Former: old.Former, Created: old.Created, Modified: old.Modified, Version: old.Version,
 			DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: string(schema.Encode(groups, schema.Object{"displayName": name})),
 		})
 	}
+	rules := *o.Rules().Settings()
+	rules.Auto.Filter = slices.Clone(rules.Auto.Filter)
+	for i, name := range rules.Auto.Filter {
+		rules.Auto.Filter[i] = withoutAddress(name, cmp.Or(renamed[name], fmt.Sprint("filter ", i+1)))
+	}
+	o.ResetAccess(&rules)
 	for i, old := range slices.Collect(o.KeptTeamsFromName("")) {
 		name := withoutAddress(old.Name, fmt.Sprint("Team ", i+1))
 		o.PutTeam(&directory.Team{

@@ -61,8 +61,17 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 	if note.Copy {
 		anonymize(fork, o)
 	} else {
-		to := &note.For.Region
-		c.scope, c.index.Frozen, c.index.Tasks = scopeOf(&s.Region, to), view.Move(o.Record().ID).Frozen, tasks(view, live, &s.Region, to)
+		move, to := view.Move(o.Record().ID), &note.For.Region
+		if move.Consent() != nil || move.Other != note.For {
+			return nil, conflict("the move was cancelled")
+		}
+		if view.QuietSince() != 0 {
+			return nil, errQuiet
+		}
+		if move.State == directory.MoveFrozen { // its data is no newer, however often it is written
+			c.index.Made = move.Modified.UTC()
+		}
+		c.scope, c.index.Frozen, c.index.Tasks = scopeOf(&s.Region, to), move.Frozen, tasks(view, live, &s.Region, to)
 		handOverWebhooks(fork, o, to.ID != s.Region.ID)
 		if c.index.Secrets, err = s.secrets(view, live); err != nil {
 			return nil, err
@@ -86,15 +95,16 @@ func scopeOf(from, to *directory.Region) state.Scope {
 	return state.Whole
 }
 
+// Behind is in no feed, so the receiver of a webhook that stands there is told to read a snapshot.
+var Behind = directory.EventPosition{Ordinal: 1}
+
 // handOverWebhooks marks those that have missed no event. In another region they are paused: their receivers may be in this one.
 func handOverWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
 		next.Paused = next.Paused || pause
-		if !next.Cursor.Before(o.EventsBefore(0)) {
-			next.Cursor = directory.EventPosition{}
-		} else {
-			next.Cursor = directory.EventPosition{Ordinal: 1} // in no feed
+		if next.Cursor = (directory.EventPosition{}); webhook.WantsLogs() || webhook.Cursor.Before(o.EventsBefore(0)) {
+			next.Cursor = Behind
 		}
 		state.Webhooks.Put(fork, &next)
 	}

@@ -102,18 +102,26 @@ func (s *Service) payload(id directory.OrganizationID, x *index, slug string) (*
 	return p, nil
 }
 
+const startOver = "to start over, unfreeze it in the old cluster and move it again"
+
 // current refuses an archive that this cluster cannot read yet, or that would bring back what was erased or revoked since.
 func (s *Service) current(view *state.View, id directory.OrganizationID, x *index) error {
 	made := directory.Time(x.Made.UnixMicro())
-	tombstone, deleted := view.Tombstone(id)
-	switch move := view.Move(id); {
+	o, there := view.Organization(id)
+	switch move, tombstone := view.Move(id), view.Tombstone(id); {
 	case x.Level > view.Level():
 		return conflict("the archive is from a newer release; upgrade this cluster first")
+	case there:
+		return conflict("the organization exists here, as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy:
+	case view.QuietSince() != 0:
+		return errQuiet
 	case made+directory.ArchiveLife < directory.Time(s.Now().UnixMicro()):
-		return conflict("the archive is more than a week old; make a new one")
-	case deleted && made <= tombstone.Deleted, move.State == directory.MoveLeft && made <= move.Modified:
-		return conflict("the organization was deleted here, or left, after the archive was made; make a new one")
+		return conflict("the archive's data is more than a week old; " + startOver)
+	case move.State == directory.MoveLeft && made <= move.Modified:
+		return conflict("the organization has left this cluster for %s, with newer data than the archive's", nameOf(&move.Other))
+	case made <= tombstone.Deleted, x.Frozen != 0 && made <= tombstone.Discarded:
+		return conflict("the organization was deleted here, or its move discarded, after the archive's last change; " + startOver)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package move
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -204,13 +205,17 @@ func TestMove_toAnotherRegion(t *testing.T) {
 	if hook, _ := eu.view().Webhook(acme, "hook"); !hook.Paused || eu.has() != strings.ReplaceAll(everything, "true", "false") {
 		t.Errorf("arrived: %s; %+v", eu.has(), hook)
 	}
-	if mails := slices.Collect(eu.view().Messages()); len(mails) != 1 || mails[0].Kind != directory.MessageSetup {
-		t.Errorf("the root user is locked out: %+v", mails)
+	if mails := slices.Collect(eu.view().Messages()); len(mails) != 2 || mails[0].Kind != directory.MessageSetup || mails[1].Detail != directory.DetailArrived {
+		t.Errorf("the root user is locked out, or the owners are not told: %+v", mails)
 	}
 	for _, want := range []string{"https://eu.example.com/scim/v2/acme", "https://eu.example.com/signin-oidc/entra", "real token", "real client", "real key", "App"} {
 		if !slices.ContainsFunc(tasks, func(task api.MoveTask) bool { return task.Value == want }) {
 			t.Errorf("no task about %s in %+v", want, tasks)
 		}
+	}
+	after := must(eu.get(t.Context(), owner, none)).Tasks
+	if tasks = append(tasks, after...); !tasks[0].Before || !strings.Contains(fmt.Sprint(after), "Replace SCIM tokens") {
+		t.Errorf("the tasks before and after: %+v", tasks)
 	}
 	for _, language := range ui.New().Languages()[1:] {
 		for _, task := range tasks {
@@ -300,13 +305,46 @@ func TestMove_frozen(t *testing.T) {
 	refused(t, "was unfrozen")(one.finish(ctx, operator, receipt))
 	refused(t, "exists")(two.take(envelopes(one.write(api.ArchiveOrder{}))))
 	two.log.Must(acme, &command.DeleteOrganization{})
-	refused(t, "was deleted here")(two.take(archive))
+	refused(t, "was deleted here")(two.take(envelopes(one.write(api.ArchiveOrder{}))))
+	must(one.unfreeze(ctx, operator, none))
+	must(one.freeze(ctx, operator, none))
+	must(two.deleteParts(ctx, operator, none))
+	refused(t, "discarded")(two.take(envelopes(one.write(api.ArchiveOrder{}))))
+	must(one.unfreeze(ctx, operator, none))
+	must(one.freeze(ctx, operator, none))
 	again := must(two.take(envelopes(one.write(api.ArchiveOrder{}))))
 	for range 2 {
 		if move := must(one.finish(ctx, operator, *again.Receipt)); move.State != "left" || again.Users != 2 {
 			t.Errorf("%+v after %+v", move, again)
 		}
 	}
+}
+
+// A cluster that never got its receipt cannot send its old data after the organization.
+func TestMove_onward(t *testing.T) {
+	one, two, three := newHome(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
+	must(two.take(one.final(two)))
+	two.moveTo(three)
+	refused(t, "has left this cluster")(two.take(envelopes(one.write(api.ArchiveOrder{}))))
+	three.agree(one)
+	if three.log.Must(acme, &command.DeleteOrganization{}); three.view().Tombstone(acme).Arrived == 0 {
+		t.Error("a backup from before the arrival could be restored")
+	}
+}
+
+// drill sees a ledger as that of a restored region.
+type drill struct{ *fsmtest.Ledger }
+
+func (d drill) View(context.Context, state.Freshness) (*state.View, error) {
+	return d.FSM.View().WithQuiet(1), nil
+}
+
+func TestMove_notInADrill(t *testing.T) {
+	one, two := newHome(t, 0), newCluster(t, "us", "two")
+	archive := one.final(two)
+	one.Viewer, two.Viewer = drill{one.log}, drill{two.log}
+	refused(t, "quiet mode")(one.archive(t.Context(), operator, api.ArchiveOrder{}))
+	refused(t, "quiet mode")(two.take(archive))
 }
 
 func TestArchive_sendsWhatChanged(t *testing.T) {
@@ -317,12 +355,13 @@ func TestArchive_sendsWhatChanged(t *testing.T) {
 		t.Errorf("an archive that is not final: %+v", arrival)
 	}
 	one.log.Must(acme, &command.DeleteUser{ID: "5000"})
+	have := must(two.listParts(t.Context(), operator, none)).Parts
+	must(two.deleteParts(t.Context(), operator, none))
 	must(one.freeze(t.Context(), operator, none))
-	rest := envelopes(one.write(api.ArchiveOrder{Have: must(two.listParts(t.Context(), operator, none)).Parts}))
+	rest := envelopes(one.write(api.ArchiveOrder{Have: have}))
 	if len(rest) > len(first)/2 {
 		t.Errorf("%d of %d parts are sent again", len(rest), len(first))
 	}
-	must(two.deleteParts(t.Context(), operator, none))
 	refused(t, "import the earlier archive")(two.take(rest))
 	must(two.take(first))
 	if arrival := must(two.take(rest)); arrival.Users != 10_000 || two.view().WaitingBytes() != 0 {
@@ -370,6 +409,12 @@ func TestArchive_refused(t *testing.T) {
 
 func TestCopy_hasNothingReal(t *testing.T) {
 	live, test := newHome(t, 3), newCluster(t, "test", "two")
+	for _, filter := range []string{"*@acme.example", "devs@acme.example"} {
+		o, _ := live.view().Organization(acme)
+		rules := *o.Rules().Settings()
+		rules.Auto.Filter = []string{filter}
+		live.log.Must(acme, &command.PutAccess{ExpectVersion: rules.Version, Settings: rules})
+	}
 	arrival := must(test.take(envelopes(live.write(api.ArchiveOrder{CopyFor: new(destinationOf(test.here()))}))))
 	if want := "user-1@acme.invalid in Group 3; credentials false false false false"; test.has() != want || arrival.Users != 4 || live.has() != everything {
 		t.Errorf("%+v: %s; the original: %s", arrival, test.has(), live.has())

@@ -66,6 +66,8 @@ func hostOf(address string) string {
 	return ""
 }
 
+var errQuiet = conflict("the region is in quiet mode and may be a drill, so it takes no part in moves")
+
 func conflict(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)
 }

@@ -31,7 +31,9 @@ func (s *Service) get(ctx context.Context, at api.At, _ api.None) (api.MoveStatu
 	if move.State != directory.MoveNone {
 		shown.Other = new(destinationOf(move.Other))
 	}
-	if move.State != directory.MoveNone && move.State < directory.MoveLeft {
+	if move.State == directory.MoveArrived {
+		shown.Tasks = tasks(view, o, &move.Other.Region, &s.Region)
+	} else if move.State != directory.MoveNone && move.State < directory.MoveLeft {
 		shown.Tasks = tasks(view, o, &s.Region, &move.Other.Region)
 	}
 	return shown, nil
@@ -114,10 +116,10 @@ func (s *Service) finish(ctx context.Context, at api.At, in api.Envelope) (api.M
 	}
 	return s.step(ctx, at, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
 		switch {
-		case in.Organization != string(move.Organization) || in.FromKey != move.Other.Key:
-			return conflict("the receipt is of another move")
-		case got.Frozen != move.Frozen:
-			return conflict("the organization was unfrozen after this archive was made; delete it in the other cluster, and move it again")
+		case in.Organization != at.Organization:
+			return conflict("the receipt is of another organization")
+		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
+			return conflict("the organization was unfrozen after this archive was made, so it may be in both clusters; delete it in the other one, and move it again")
 		}
 		return nil
 	})

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/api"
 )
 
-// tasks lists what somebody has to do after an organization has moved from one cluster to another.
+// tasks lists what somebody has to do when an organization moves from one cluster to another. Either of them can ask.
 func tasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, who, what, value string) {
 		if needed {
@@ -17,22 +17,29 @@ func tasks(view *state.View, o *state.Organization, from, to *directory.Region) 
 	}
 	id, scope := o.Record().ID, scopeOf(from, to)
 	abroad, syncs := scope&state.WithTokens == 0, o.Record().SCIM == directory.SCIMActive
+	arrived := view.Move(id).State == directory.MoveArrived // so its tokens and keys are new ones
+	for c := range o.Connections() {
+		add(from.RedirectURI(c) != to.RedirectURI(c), "owner", "Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
+	}
+	for i := range all {
+		all[i].Before = true
+	}
 	add(from.URL == to.URL, "operator", "Route this address to the new cluster.", to.SCIMBase(id))
 	add(true, "operator", "Let applications sign people in at the new cluster, and read its events.", to.Origin()+directory.PathIssuer)
 	add(syncs && from.URL != to.URL, "owner", "Enter the new SCIM address at the identity provider.", to.SCIMBase(id))
+	add(abroad && arrived, "owner", "Replace SCIM tokens, OAuth clients and API keys from before the move. They no longer work.", "")
 	for token := range o.TokensOf(directory.TokenBearer, "") {
-		add(abroad, "owner", "Create this SCIM token again, and enter it at the identity provider.", token.Name)
+		add(abroad && !arrived, "owner", "Create this SCIM token again, and enter it at the identity provider.", token.Name)
 	}
 	for client := range o.SCIMClients() {
-		add(abroad, "owner", "Create this OAuth client again, and enter it at the identity provider.", client.Name)
+		add(abroad && !arrived, "owner", "Create this OAuth client again, and enter it at the identity provider.", client.Name)
 	}
 	for c := range o.Connections() {
-		add(from.RedirectURI(c) != to.RedirectURI(c), "owner", "Add this redirect URI at the identity provider, before the move.", to.RedirectURI(c))
 		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.", to.BackchannelURI(c.ID))
 		add(c.AuthMethod == directory.AuthPrivateKey, "owner", "Give the identity provider the key or certificate of the new cluster.", to.ClientKeysURI())
 	}
 	for key := range view.KeysOf(id) {
-		add(abroad && key.Kind == directory.KeyOfProgram, "owner", "Create this API key again.", key.Name)
+		add(abroad && !arrived && key.Kind == directory.KeyOfProgram, "owner", "Create this API key again.", key.Name)
 	}
 	for webhook := range view.WebhooksOf(id) {
 		add(abroad, "owner", "Restart this webhook if its receiver may get data from the new region.", cmp.Or(webhook.Name, webhook.URL))

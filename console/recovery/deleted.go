@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"domicile/console/move"
@@ -18,15 +19,27 @@ func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*sta
 	if refusal := now.Move(id).Refusal(); refusal != nil {
 		return nil, refusal
 	}
-	tombstone, known := now.Tombstone(id)
-	if !known || then.region.Level() < command.SeventhLevel || then.region.At() < tombstone.Arrived {
+	if len(r.Parts) > 0 {
+		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization comes back whole, not in part")
+	}
+	tombstone := now.Tombstone(id)
+	if tombstone.Deleted == 0 || then.region.Level() < command.SeventhLevel || then.region.At() < tombstone.Arrived {
 		return nil, directory.Errorf(directory.KindConflict, "backup",
 			"nobody knows who was erased since this backup, so a deleted organization cannot come back from it; name a newer backup")
 	}
 	fork, o := then.region.Draft(then.Organization)
 	withoutRevoked(fork, o, tombstone, now)
 	lost := withoutTaken(fork, o, now)
-	parts, err := move.Parts(fork.Publish(), o, state.Whole, func(part directory.PartID, content []byte) (err error) {
+	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
+		next := *webhook
+		next.Cursor = move.Behind
+		state.Webhooks.Put(fork, &next)
+	}
+	made := fork.Publish()
+	if err := made.CheckOrganization(o); err != nil {
+		return nil, err
+	}
+	parts, err := move.Parts(made, o, state.Whole, func(part directory.PartID, content []byte) (err error) {
 		switch _, staged := now.Part(id, part); {
 		case staged:
 		case r.late():
@@ -52,6 +65,19 @@ func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*sta
 	r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: string(id), Name: o.Record().Slug}, "done", "")
 	for _, name := range lost {
 		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, "refused", "another organization has this name now")
+	}
+	if root := then.Record().RootEmail; root != o.Record().RootEmail {
+		r.note(api.RecoveryStep{Part: "settings", Change: returns, Name: root}, "refused", "the root user was replaced after the backup; set the new one")
+	}
+	later := len(tombstone.Active)
+	for user := range o.AllUsers() {
+		if _, known := slices.BinarySearch(tombstone.Active, user.Number); known {
+			later--
+		}
+	}
+	if later > 0 {
+		r.note(api.RecoveryStep{Part: "people", Change: returns, Name: fmt.Sprint("added after the backup: ", later)}, "refused",
+			"use a newer backup, or start a full sync at the identity provider")
 	}
 	return now, nil
 }

@@ -242,6 +242,31 @@ func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w.same(before)
 }
 
+func TestRecover_deletedOrganizationKeepsOutFormerKeyHolders(t *testing.T) {
+	w := newWorld(t)
+	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)
+	fields.RootEmail, fields.BreakGlass = "old@acme.example", []string{"fired@acme.example", "stays@acme.example"}
+	w.Must(acme, &command.UpdateOrganization{OrganizationFields: fields})
+	w.Must(acme, &command.PutRecovery{Email: fields.RootEmail, Handle: "old", Hashes: []directory.Hash{{9}}})
+	name := w.backup()
+	fields.RootEmail, fields.BreakGlass, fields.Suspended = "new@acme.example", fields.BreakGlass[1:], true
+	w.Must(acme, &command.UpdateOrganization{OrganizationFields: fields})
+	w.Must(acme, person("late", directory.SourceSCIM))
+	late, _ := w.organization().User("late")
+	w.Must(acme, &command.DeleteOrganization{})
+	said := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Steps)
+	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) || !org.Suspended {
+		t.Errorf("it came back as %+v", org)
+	}
+	if !strings.Contains(said, "root user was replaced") || !strings.Contains(said, "added after the backup: 1") {
+		t.Errorf("it says %s", said)
+	}
+	w.Must(acme, person("next", directory.SourceSCIM))
+	if next, _ := w.organization().User("next"); next.Number <= late.Number {
+		t.Error("a number was given out twice")
+	}
+}
+
 // A large organization takes several requests, and is not there before the last one.
 func TestRecover_deletedOrganizationInParts(t *testing.T) {
 	w := newWorld(t)

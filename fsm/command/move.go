@@ -46,7 +46,7 @@ func (p *StagePart) fields(f wire.Fields) {
 	wire.Text(f, &p.Content)
 }
 
-// DropParts discards the parts that wait for the header's organization.
+// DropParts discards the parts that wait for the header's organization, and voids its final archives.
 type DropParts struct{}
 
 func (*DropParts) Kind() Kind         { return KindDropParts }

@@ -11,28 +11,8 @@ type RaiseLevel struct{ Level uint64 }
 func (*RaiseLevel) Kind() Kind             { return KindRaiseLevel }
 func (p *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &p.Level) }
 
-// OrganizationFields is what a person chooses about an organization.
-type OrganizationFields struct {
-	Slug      string
-	Name      string
-	Domains   []string
-	RootEmail string
-	Profile   directory.Profile
-
-	// See directory.Organization. SCIM takes only the steps that directory.ProvisioningState.May allows.
-	SCIM         directory.ProvisioningState
-	SCIMPaused   bool
-	Principal    string
-	DeletePolicy directory.DeletePolicy
-	SingleToken  bool
-	Plan         string
-
-	SignIn     directory.SignInPolicy
-	BreakGlass []string
-	Phone      directory.PhonePolicy
-
-	Suspended bool
-}
+// OrganizationFields is what a person chooses about an organization. SCIM takes only the steps that directory.ProvisioningState.May allows.
+type OrganizationFields directory.OrganizationFields
 
 func (v *OrganizationFields) fields(f wire.Fields) {
 	wire.Text(f, &v.Slug)

@@ -128,7 +128,7 @@ const (
 	maxMaxAge    = 365 * 24 * 3600
 	maxClientID  = 512
 	maxName      = 100
-	maxScopes    = 50
+	maxScopes    = 20
 	maxScope     = 200
 
 	// MaxIssuer bounds an issuer.

@@ -45,12 +45,16 @@ func (f *FormerGroup) Expired(now Time) bool { return !f.Stands && now >= f.Dele
 // MaxFormerGroups bounds the deleted groups that an organization remembers.
 const MaxFormerGroups = 10_000
 
-// Tombstone says who and what had access to an organization when it was deleted, so that an older backup brings back nothing that was revoked.
-// It has no personal data.
+// Tombstone keeps an older backup or archive of an organization from bringing back what was revoked. It has no names, only numbers and hashes.
 type Tombstone struct {
-	Organization     OrganizationID
-	Arrived          Time // from another cluster, which alone knows who was erased there; 0: it did not
-	Deleted          Time
+	Organization OrganizationID
+	Arrived      Time // from another cluster, which alone knows who was erased there
+	Discarded    Time // a move to this cluster was given up
+	Deleted      Time
+
+	// Who and what had access when it was deleted.
+	Suspended        bool
+	Next             Number   // the first that was not given out
 	Active, Inactive []Number // users, ascending
 	Credentials      []Hash
 }

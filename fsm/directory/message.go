@@ -42,7 +42,7 @@ const (
 	MessageWebhook MessageKind = 15
 	// MessageSuspended tells that the operator has suspended an organization, or with DetailResumed that this is over.
 	MessageSuspended MessageKind = 16
-	// MessageMove asks for consent to a move; Subject is the name of the region.
+	// MessageMove asks for consent to a move, or with DetailArrived tells that it is done; Subject is the name of the other region.
 	MessageMove MessageKind = 17
 )
 
@@ -54,6 +54,9 @@ const (
 
 // DetailReturned is the Detail of a MessageDirectorySync about a request that the operator did not approve.
 const DetailReturned = "returned"
+
+// DetailArrived is the Detail of a MessageMove from the new cluster.
+const DetailArrived = "arrived"
 
 // DetailGone is the Detail of a MessageWebhook about a receiver that said that it is gone.
 const DetailGone = "gone"

@@ -36,7 +36,7 @@ type Organization struct {
 	Version  uint64
 }
 
-// OrganizationFields is what a person chooses about an organization. They are those of command.OrganizationFields, in the same order.
+// OrganizationFields is what a person chooses about an organization.
 type OrganizationFields struct {
 	Slug      string   // unique in the region, as ValidateSlug wants it
 	Name      string   // for people

@@ -99,6 +99,12 @@ func (o *Organization) PutAccess(settings *directory.AccessSettings) {
 	o.access.rules = directory.NewRules(settings)
 }
 
+// ResetAccess is PutAccess without earlier versions.
+func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
+	o.PutAccess(settings)
+	o.access.before = nil
+}
+
 // RaiseAccess ends what WithConverted is for.
 func (o *Organization) RaiseAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())

@@ -108,7 +108,6 @@ func (s *State) Adopt(a *Arrival) (seq uint64) {
 	s.seq = max(s.seq, a.around.seq+1)
 	s.abandon(id)
 	s.DropParts(id)
-	tombstones.Delete(s, &directory.Tombstone{Organization: id})
 	o.spanning, o.feed = &s.records, newFeed()
 	for t, at := range a.tables {
 		t.adopt(s, at, id)

@@ -53,7 +53,7 @@ func (t *tables) Frozen() int {
 }
 
 // Left finds an organization that has left by its id, slug, domain or connection, unless one that is here has that name.
-func (t *tables) Left(name string) (*directory.Move, bool) {
+func (t *tables) Left(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)
 	_, domain := t.OrganizationByDomain(name)
@@ -63,11 +63,11 @@ func (t *tables) Left(name string) (*directory.Move, bool) {
 	for m := range Moves.all(t) {
 		named := string(m.Organization) == name || m.Slug == name || slices.Contains(m.Domains, name) ||
 			slices.Contains(m.Connections, directory.ConnectionID(name))
-		if named && m.State == directory.MoveLeft {
-			return m, true
+		if named && m.State == directory.MoveLeft && (last == nil || last.Version < m.Version) {
+			last = m
 		}
 	}
-	return nil, false
+	return last, last != nil
 }
 
 // Leave removes an organization that is elsewhere now. Its API keys and webhooks stay, so that its applications learn where it is.
@@ -113,11 +113,9 @@ func (t *tables) WaitingBytes() (size int) {
 	return size
 }
 
-// DropParts discards the parts that wait for an organization, and reports whether there were any.
-func (s *State) DropParts(id directory.OrganizationID) bool {
-	parts := slices.Collect(s.PartsOf(id))
-	for _, part := range parts {
+// DropParts discards the parts that wait for an organization.
+func (s *State) DropParts(id directory.OrganizationID) {
+	for _, part := range slices.Collect(s.PartsOf(id)) {
 		ArchiveParts.Delete(s, part)
 	}
-	return len(parts) > 0
 }

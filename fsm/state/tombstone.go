@@ -1,7 +1,9 @@
 package state
 
 import (
+	"crypto/sha256"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
@@ -10,19 +12,52 @@ import (
 var tombstones = declare(table[*directory.Tombstone]{
 	frame: frameTombstone, fields: record.Tombstone,
 	order: func(a, b *directory.Tombstone) bool { return a.Organization < b.Organization },
-	end:   func(t *directory.Tombstone) directory.Time { return t.Deleted + directory.ErasedLife },
+	end: func(t *directory.Tombstone) directory.Time {
+		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedLife
+	},
 })
 
-// Tombstone finds what is known of a deleted organization.
-func (t *tables) Tombstone(id directory.OrganizationID) (*directory.Tombstone, bool) {
-	return tombstones.get(t, &directory.Tombstone{Organization: id})
+// Tombstone returns a copy of an organization's tombstone; its times are 0 for what did not happen.
+func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
+	blank := &directory.Tombstone{Organization: id}
+	if kept, ok := tombstones.get(t, blank); ok {
+		return new(*kept)
+	}
+	return blank
+}
+
+// NoteArrival marks backups of an organization from before now as outdated.
+func (s *State) NoteArrival(id directory.OrganizationID) {
+	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
+}
+
+// NoteDiscard marks final archives of an organization from before now as outdated.
+func (s *State) NoteDiscard(id directory.OrganizationID) {
+	t := s.Tombstone(id)
+	t.Discarded = s.at
+	tombstones.Put(s, t)
+}
+
+// hashOf stands for an address or a link in a tombstone.
+func (o *Organization) hashOf(texts ...string) directory.Hash {
+	return sha256.Sum256([]byte(strings.Join(append(texts, string(o.record.ID)), "\x00")))
+}
+
+func (o *Organization) linkHash(l *directory.Link) directory.Hash {
+	return o.hashOf(string(l.Connection), l.Issuer, l.Subject, string(l.User))
 }
 
 // PutTombstone notes who and what has access to an organization that is about to be deleted.
 func (s *State) PutTombstone(o *Organization) {
-	t := &directory.Tombstone{Organization: o.record.ID, Deleted: s.at}
-	if move := s.Move(o.record.ID); move.State == directory.MoveArrived {
-		t.Arrived = move.Modified
+	t := &directory.Tombstone{
+		Organization: o.record.ID, Arrived: s.Tombstone(o.record.ID).Arrived, Deleted: s.at, Suspended: o.record.Suspended, Next: o.next,
+		Credentials: []directory.Hash{o.hashOf("root", o.record.RootEmail)},
+	}
+	for _, address := range o.record.BreakGlass {
+		t.Credentials = append(t.Credentials, o.hashOf(address))
+	}
+	for link := range o.Links() {
+		t.Credentials = append(t.Credentials, o.linkHash(link))
 	}
 	for user := range o.AllUsers() {
 		if user.Active {
@@ -48,11 +83,23 @@ func (s *State) PutTombstone(o *Organization) {
 	tombstones.Put(s, t)
 }
 
-// KeepCredentials takes from an earlier state of a deleted organization the credentials that it did not have in the end.
+// KeepCredentials takes from an earlier state of a deleted organization the ways in that it did not have in the end.
 func (s *State) KeepCredentials(o *Organization, t *directory.Tombstone) {
 	valid := make(map[directory.Hash]bool, len(t.Credentials))
 	for _, hash := range t.Credentials {
 		valid[hash] = true
+	}
+	org := *o.record
+	org.Suspended, org.RootMoves, o.next = t.Suspended, nil, max(o.next, t.Next)
+	org.BreakGlass = slices.DeleteFunc(slices.Clone(org.BreakGlass), func(address string) bool { return !valid[o.hashOf(address)] })
+	if !valid[o.hashOf("root", org.RootEmail)] {
+		org.RootEmail = ""
+	}
+	s.PutOrganization(&org)
+	for _, link := range slices.Collect(o.Links()) {
+		if !valid[o.linkHash(link)] {
+			Links.Delete(o, link)
+		}
 	}
 	for _, token := range slices.Collect(o.Tokens()) {
 		if !valid[token.Hash] {

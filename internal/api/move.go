@@ -40,9 +40,10 @@ type MoveStatus struct {
 
 // MoveTask is something that does not move by itself.
 type MoveTask struct {
-	Who   string `json:"who" is:"enum=operator|owner|people"`
-	What  string `json:"what"`
-	Value string `json:"value,omitempty" doc:"The new address, or what it is about."`
+	Who    string `json:"who" is:"enum=operator|owner|people"`
+	What   string `json:"what"`
+	Value  string `json:"value,omitempty" doc:"The new address, or what it is about."`
+	Before bool   `json:"before,omitempty" doc:"It has to be done before the move."`
 }
 
 // MoveConsent names what an owner consents to.

@@ -96,7 +96,7 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, done string
 	if err := t.print(cmd.OutOrStdout(), r, recoveryTable(r, done)); err != nil {
 		return err
 	}
-	cmd.PrintErrf("From %s: %d people gain access, %d lose access.\n", r.Backup.Name, r.Gain, r.Lose)
+	cmd.PrintErrf("From %s. People who gain access: %d; who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
 	return nil
 }
 
@@ -111,7 +111,7 @@ func incomplete(r *api.Recovered) error {
 	if refused == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d steps were refused; see above", refused)
+	return fmt.Errorf("steps that were refused: %d; see above", refused)
 }
 
 // recoveryTable has a row for each step. done is what to say of those that were taken, or would be.
