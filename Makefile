@@ -120,10 +120,11 @@ simulate: build ## each provider's dialect with 10,000 users and 500 groups whil
 	$(GO) run ./test/simulate -binary $(BIN) $(ARGS)
 
 .PHONY: interop
-interop: build ## with a certified provider, stock clients and an S3 server of others (needs Node.js and npm)
+interop: build ## with a certified provider, stock clients, an S3 server and Vault (needs Node.js and npm, and vault or micromamba)
+	@command -v vault >/dev/null || test -x bin/vault/bin/vault || micromamba create -y -q -p $(CURDIR)/bin/vault -c conda-forge vault
 	cd test/interop/node && npm ci --no-audit --no-fund --silent
 	GOBIN=$(CURDIR)/bin/interop $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) PATH=$(CURDIR)/bin/interop:$$PATH $(GO) -C test/interop test -count=1 -v ./...
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) PATH=$(CURDIR)/bin/interop:$$PATH:$(CURDIR)/bin/vault/bin $(GO) -C test/interop test -count=1 -v ./...
 
 .PHONY: openapi
 openapi: ## what Redocly and Spectral say of the API's description (needs Node.js and npm)

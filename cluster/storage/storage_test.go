@@ -37,6 +37,7 @@ type workbench struct {
 	stall   time.Duration
 	onStall func(string, time.Duration)
 	restore func(io.Reader) error
+	reseal  bool
 	failed  []string // calls that were told to OnFailure
 	log     *logLines
 }
@@ -58,7 +59,8 @@ func newWorkbench(t *testing.T) *workbench {
 
 func (b *workbench) tryOpen() (*Storage, error) {
 	return Open(Config{
-		Dir: b.dir, Keyring: b.ring, Identity: b.id, OnStall: b.onStall, Stall: b.stall, Restore: b.restore,
+		Reseal: b.reseal,
+		Dir:    b.dir, Keyring: b.ring, Identity: b.id, OnStall: b.onStall, Stall: b.stall, Restore: b.restore,
 		OnFailure: func(op string, _ error) { b.failed = append(b.failed, op) },
 		Logger:    slog.New(slog.NewTextHandler(b.log, nil)), Settings: b.set,
 	})

@@ -50,3 +50,30 @@ func TestList_logs(t *testing.T) {
 		}
 	}
 }
+
+// The region's feed has each row of every log once and in order, whatever the size of its pages.
+func TestLogs_ofAllOrganizations(t *testing.T) {
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
+	for _, id := range []string{"beta", "acme"} {
+		l.Must(directory.OrganizationID(id), &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: id}})
+	}
+	l.Must("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
+	want := []string{"audit.organization.created ", "audit.organization.created beta", "audit.organization.created ", "audit.organization.created acme", "audit.role.created "}
+	for _, size := range []int{1, 2, 100} {
+		var got []string
+		for page := (Page{More: true}); page.More; {
+			var err error
+			if page, err = New(l).After(t.Context(), api.At{}, page.Next, Want{Size: size, Logs: true}); err != nil {
+				t.Fatal(err)
+			}
+			for _, event := range page.Events {
+				if strings.HasSuffix(event.Type, ".created") && event.Log != nil {
+					got = append(got, event.Type+" "+event.Organization)
+				}
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("in pages of %d: %q", size, got)
+		}
+	}
+}

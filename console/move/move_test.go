@@ -174,7 +174,7 @@ func (c *cluster) has() string {
 	return all
 }
 
-const everything = "real-ann@acme.example in devs@acme.example; credentials true true true true; secret of entra; secret of hook"
+const everything = "real-ann@acme.example in devs@acme.example; credentials true true true true; secret of hook; secret of entra"
 
 func TestMove_withinARegionAndBack(t *testing.T) {
 	one, two := newHome(t, 0), newCluster(t, "us", "two")

@@ -61,7 +61,7 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 	p.users = append(p.users, more...)
 	fmt.Fprintf(w, "\n%d users of 1 KB, created at %.0f/s\n", s.large, float64(len(more))/time.Since(began).Seconds())
 	if s.wants(large + largeMemory) {
-		if err := weigh(ctx, w, p, before, len(more)); err != nil {
+		if err := errors.Join(weigh(ctx, w, p, before, len(more)), measureFiles(ctx, w, p)); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 type arena struct {
 	settings
 	network  *network
+	packets  *capture
 	rng      *rand.Rand
 	struck   *side
 	other    *side
@@ -29,6 +30,9 @@ func openArena(ctx context.Context, s settings) (*arena, error) {
 		return nil, err
 	}
 	a := &arena{settings: s, network: n, rng: random(s.seed, "strikes", 0)}
+	if a.packets, err = startCapture(); err != nil {
+		return nil, err
+	}
 	if a.struck, err = openSide(ctx, n, s, "us", "us"); err != nil {
 		return nil, err
 	}
@@ -60,7 +64,7 @@ func (a *arena) openCluster(ctx context.Context) (*side, error) {
 
 func (a *arena) close() error {
 	a.stopLoad()
-	return errors.Join(a.struck.close(), a.other.close(), unmount(a.struck.places))
+	return errors.Join(a.struck.close(), a.other.close(), a.packets.socket.Close(), unmount(a.struck.places))
 }
 
 // row is the outcome of one kind of strike.

@@ -36,6 +36,7 @@ func nemeses(kills int) []nemesis {
 	handover := goal{median: 15 * time.Millisecond}
 	return []nemesis{
 		{name: "calm (no strike)", limit: gateGap, trials: 5, short: 2, do: calm},
+		{name: "packets against the residency report", limit: gateGap, trials: 1, short: 1, prepare: compareResidency, do: calm},
 		{name: "leader SIGKILL", goal: goal{25 * time.Millisecond, 150 * time.Millisecond}, limit: gateGap, trials: kills, short: min(kills, 10), do: killLeader},
 		{name: "leader SIGKILL, name server silent", goal: goal{worst: second}, limit: gateGap, trials: 5, short: 2, do: silenceNames},
 		{name: "hand-over to a frozen node", goal: handover, limit: gateGap, trials: 3, short: 2, do: freezeSuccessor},
@@ -47,6 +48,7 @@ func nemeses(kills int) []nemesis {
 		{name: "rolling SIGTERM", goal: handover, limit: gateGap, trials: 3, short: 2, do: rolling},
 		{name: "an organization restored, leader SIGKILL", limit: gateGap, trials: 3, short: 1, do: recoverOrganization},
 		{name: "an organization moved, both leaders SIGKILL", limit: gateGap, trials: 3, short: 1, do: moveOrganization},
+		{name: "a revoked node returns, its disk empty", limit: gateGap, trials: 2, short: 1, do: returnRevoked},
 		{name: "backup target hangs", limit: gateGap, trials: 1, short: 1, do: hangBackups},
 		{name: "backup target full", limit: gateGap, trials: 1, short: 1, do: fillBackups},
 		{name: "backup target loses its files", limit: gateGap, trials: 1, short: 1, do: loseBackups},

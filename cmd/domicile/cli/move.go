@@ -91,7 +91,8 @@ func (t *target) printArrival(cmd *cobra.Command, a *api.Arrival) error {
 
 func withTasks(rows [][]string, tasks []api.MoveTask) table {
 	for _, task := range tasks {
-		rows = append(rows, []string{"to do: " + task.Who, task.What + " " + task.Value})
+		when := map[bool]string{true: "before the move: ", false: "to do: "}[task.Before]
+		rows = append(rows, []string{when + task.Who, task.What + " " + task.Value})
 	}
 	return table{rows: rows}
 }

@@ -1,0 +1,47 @@
+package egress
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"testing"
+
+	"domicile/internal/api"
+)
+
+func TestDial_isCounted(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	address := listener.Addr().String()
+	count := func() uint64 {
+		rows := Called.Rows()
+		if i := slices.IndexFunc(rows, func(c api.Called) bool { return c.Kind == "mail" && c.Address == address }); i >= 0 {
+			return rows[i].Count
+		}
+		return 0
+	}
+	before := count()
+	conn, err := Dial(t.Context(), ToMail, "tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if count() != before+1 {
+		t.Errorf("counted: %+v", Called.Rows())
+	}
+}
+
+func TestTally_bounded(t *testing.T) {
+	tally := NewTally()
+	for i := range maxHosts + 100 {
+		tally.count(ToApplication, strconv.Itoa(i), strconv.Itoa(i))
+	}
+	tally.count(ToApplication, "0", "0")
+	rows := tally.Rows()
+	if last := rows[len(rows)-1]; len(rows) != maxHosts+1 || rows[0].Count != 2 || rows[maxAddresses].Address != others || last.Host != others || last.Count != 100 {
+		t.Errorf("%d rows, from %+v to %+v", len(rows), rows[0], last)
+	}
+}

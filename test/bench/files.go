@@ -1,0 +1,34 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"domicile/test/region"
+)
+
+// measureFiles prints the size of a data directory and of a backup, and how long the backup takes.
+func measureFiles(ctx context.Context, w io.Writer, p *product) error {
+	node, backup, began := p.Nodes[0], filepath.Join(p.Dir, "backup"), time.Now()
+	if err := region.Run(ctx, p.Binary, "backup", "create", "--out", backup, "--url", node.URL, "--token-file", p.OperatorTokenFile()); err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "a backup takes %.2f s and has %d MiB; a data directory has %d MiB\n", time.Since(began).Seconds(), sizeOf(backup)>>20, sizeOf(node.Data())>>20)
+	return os.Remove(backup)
+}
+
+// sizeOf adds up the files at a path. Those that vanish meanwhile do not count.
+func sizeOf(path string) (size int64) {
+	_ = filepath.Walk(path, func(_ string, file fs.FileInfo, err error) error {
+		if err == nil {
+			size += file.Size()
+		}
+		return nil
+	})
+	return size
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"domicile/internal/api"
+	"domicile/test/region"
+)
+
+// capture sees every packet that passes the router, which is the only way out of a node's namespace, and notes who calls whom.
+type capture struct {
+	socket *os.File
+
+	mu    sync.Mutex
+	calls map[flow]bool // guarded by mu
+}
+
+// flow goes from an address to an address with a port.
+type flow struct{ from, to string }
+
+// opening is a socket filter for IPv4, the only protocol that is routed. It leaves out the packets of TCP connections that are open already.
+var opening = []unix.SockFilter{
+	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 9},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.IPPROTO_TCP, Jf: 4},
+	{Code: unix.BPF_LDX | unix.BPF_B | unix.BPF_MSH},
+	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_IND, K: 13},
+	{Code: unix.BPF_ALU | unix.BPF_AND, K: 0x12}, // SYN and ACK
+	{Code: unix.BPF_JMP | unix.BPF_JEQ, K: 0x02, Jf: 1},
+	{Code: unix.BPF_RET, K: 64},
+	{Code: unix.BPF_RET},
+}
+
+func startCapture() (*capture, error) {
+	ipv4 := binary.NativeEndian.Uint16([]byte{8, 0})
+	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, int(ipv4))
+	if err == nil {
+		err = errors.Join(
+			unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(opening)), Filter: &opening[0]}),
+			unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 8<<20))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("capture packets: %w", err)
+	}
+	c := &capture{socket: os.NewFile(uintptr(fd), "packets"), calls: make(map[flow]bool)}
+	go c.read()
+	return c, nil
+}
+
+func (c *capture) read() {
+	for packet := make([]byte, 64); ; {
+		if _, err := c.socket.Read(packet); err != nil {
+			return
+		}
+		payload := packet[4*(packet[0]&15):]
+		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 { // the kernel's "unreachable", after a late answer
+			continue
+		}
+		to := netip.AddrPortFrom(netip.AddrFrom4([4]byte(packet[16:])), binary.BigEndian.Uint16(payload[2:]))
+		c.mu.Lock()
+		c.calls[flow{netip.AddrFrom4([4]byte(packet[12:])).String(), to.String()}] = true
+		c.mu.Unlock()
+	}
+}
+
+func (c *capture) seen() map[flow]bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return maps.Clone(c.calls)
+}
+
+// compareResidency compares all that the nodes of both regions have called since they started with their residency reports.
+func compareResidency(ctx context.Context, a *arena) error {
+	us, eu := a.struck.region, a.other.region
+	return errors.Join(rest(ctx, 5*time.Second), a.packets.compare(ctx, us, eu), a.packets.compare(ctx, eu, us))
+}
+
+// compare wants in the report what was captured before it, and captured after it what is in the report.
+func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error {
+	var report api.Residency
+	before := c.seen()
+	err := errors.Join(rest(ctx, time.Second), r.Admin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report), rest(ctx, time.Second))
+	after, kinds := c.seen(), make(map[string]int)
+	for _, node := range report.Nodes {
+		from := r.Hosts[slices.IndexFunc(r.Nodes, func(n *region.Node) bool { return n.Name == node.Node })]
+		for _, called := range node.Called {
+			kinds[called.Kind]++
+			delete(before, flow{from, called.Address})
+			to, _, _ := net.SplitHostPort(called.Address)
+			if !after[flow{from, called.Address}] && to != from || slices.Contains(foreign.Hosts, to) {
+				err = errors.Join(err, fmt.Errorf("%s reports %+v, which was not captured or is in another region", node.Node, called))
+			}
+		}
+	}
+	for unreported := range before {
+		if slices.Contains(r.Hosts, unreported.from) {
+			err = errors.Join(err, fmt.Errorf("%s called %s, which is not in the report", unreported.from, unreported.to))
+		}
+	}
+	if kinds["peer"]*kinds["dns"]*kinds["application"] == 0 {
+		err = errors.Join(err, fmt.Errorf("the report of %s has only %v", r.ID, kinds))
+	}
+	return err
+}
