@@ -27,6 +27,8 @@ import (
 // Secrets are paths of files that only the service's user can read. The comment of each field states its unit and what its
 // zero value means; deploy/domicile.yaml is the same list as a commented example.
 type Config struct {
+	// Variables names the environment variables that texts of this file refer to, as in ${NODE}. Empty: nothing is replaced.
+	Variables []string `yaml:"variables,omitempty"`
 	// Region is the id of the region that this node serves; it must be the region of the node's certificate. Required.
 	Region string `yaml:"region"`
 	// Regions lists every hosting region for the sign-in page and for error texts, this one included. Required.
@@ -221,6 +223,9 @@ func Load(path string) (Config, error) {
 	c, err := decode(raw)
 	if err != nil {
 		return Config{}, fmt.Errorf("read configuration %s: %w", path, textfile.ExplainYAML(raw, err))
+	}
+	if err := c.expand(); err != nil {
+		return Config{}, fmt.Errorf("configuration %s: %w", path, err)
 	}
 	c.complete()
 	if err := c.validate(); err != nil {

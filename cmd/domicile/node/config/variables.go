@@ -1,0 +1,51 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"regexp"
+	"strings"
+)
+
+var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+
+// expand replaces ${NAME} in every text. Only names that the file lists count, so a file that has "${" for another reason keeps
+// its meaning. The file is parsed already, so no value is ever read as YAML.
+func (c *Config) expand() error {
+	var pairs []string
+	var faults []error
+	for i, name := range c.Variables {
+		value := os.Getenv(name)
+		if !variableName.MatchString(name) {
+			faults = append(faults, fmt.Errorf("variables[%d] %q must be the name of an environment variable, like NODE", i, name))
+		} else if value == "" {
+			faults = append(faults, fmt.Errorf("variables lists %s, which has no value in the environment", name))
+		}
+		pairs = append(pairs, "${"+name+"}", value)
+	}
+	if len(faults) > 0 {
+		return errors.Join(faults...)
+	}
+	replaceTexts(reflect.ValueOf(c).Elem(), strings.NewReplacer(pairs...))
+	return nil
+}
+
+func replaceTexts(v reflect.Value, r *strings.Replacer) {
+	if !v.CanSet() { // the insides of a network
+		return
+	}
+	switch v.Kind() {
+	case reflect.String:
+		v.SetString(r.Replace(v.String()))
+	case reflect.Slice:
+		for i := range v.Len() {
+			replaceTexts(v.Index(i), r)
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			replaceTexts(v.Field(i), r)
+		}
+	}
+}
