@@ -114,6 +114,28 @@ attacks: browser ## the table of known attacks and of the OpenID Foundation's mo
 .PHONY: chaos
 chaos: build strace ## two regions under load while leaders are killed, paused, partitioned, their disks fail and fill
 	$(GO) run ./test/chaos -binary $(BIN) $(ARGS)
+	$(if $(ARGS),,$(MAKE) --no-print-directory chart)
+
+# What the targets helm and kubernetes install comes after what the machine has.
+chart chart-check helm kubernetes: export PATH := $(PATH):$(CURDIR)/bin/helm:$(CURDIR)/bin/kubernetes/bin
+
+.PHONY: chart-check
+chart-check: helm ## lint the Helm chart and render its variants
+	test/chart/check.sh
+
+.PHONY: chart
+chart: build helm kubernetes etcd ## install the chart on a real API server, run its pods as processes, and scale the region under load
+	$(GO) run ./test/chart -binary $(BIN)
+
+.PHONY: helm
+helm: ## build Helm into bin/ where it is missing
+	@command -v helm >/dev/null || GOBIN=$(CURDIR)/bin/helm $(GO) install helm.sh/helm/v4/cmd/helm@v4.2.0
+
+.PHONY: kubernetes
+kubernetes: ## install Kubernetes' API server and controllers into bin/ where they are missing (needs micromamba)
+	@{ command -v kube-apiserver && command -v kube-controller-manager; } >/dev/null || \
+	  micromamba create -y -q -p $(CURDIR)/bin/kubernetes -c conda-forge kubernetes-server=1.34 || \
+	  { echo "put kube-apiserver and kube-controller-manager, or micromamba, into PATH"; exit 1; }
 
 .PHONY: simulate
 simulate: build ## each provider's dialect with 10,000 users and 500 groups while leaders are killed (about 7 minutes)

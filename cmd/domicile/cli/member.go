@@ -21,7 +21,8 @@ func newMemberCommand() *cobra.Command {
 	allow := say(t, "allow", do.AllowMember, "", "Node %s may join again, with an empty data directory.")
 	allow.Long = "Lets a node, by name, join again that was removed. Start it with an empty data directory."
 	return group("member", "The nodes of a region", t,
-		list(n, "list", do.ListMembers, "List the nodes, as the one that answers knows them"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t))
+		list(n, "list", do.ListMembers, "List the nodes, as the one that answers knows them"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
+		newMemberScaleCommand(t))
 }
 
 // roleOf names what a member does: leader, voter, or learner before it has a vote.

@@ -1,0 +1,154 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/api"
+)
+
+// The chart's first three nodes are the seeds, and a region has seven votes.
+const (
+	fewestReplicas = 3
+	mostReplicas   = 7
+)
+
+func newMemberScaleCommand(t *target) *cobra.Command {
+	var account, serverName string
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use: "scale STATEFULSET REPLICAS", Short: "Prepare a region on Kubernetes for another number of pods", Args: Arguments(cobra.ExactArgs(2)),
+		Long: "The Helm chart runs this in a pod before it changes the StatefulSet. Nodes whose pods will go are removed. Removed nodes\n" +
+			"whose pods will come back lose their old volumes, and may join again. For 0 replicas, every node stays a member and keeps\n" +
+			"its volume. If it is interrupted, run it again.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			replicas, err := strconv.Atoi(args[1])
+			if err != nil || replicas != 0 && (replicas < fewestReplicas || replicas > mostReplicas) {
+				return Usagef("REPLICAS must be 0, or from %d to %d", fewestReplicas, mostReplicas)
+			}
+			s := scaling{to: replicas, log: cmd.ErrOrStderr()}
+			if s.region, err = t.client(); err != nil {
+				return err
+			}
+			// A connection that is kept could lead to a node that has just been removed.
+			s.region.http.Transport = &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{ServerName: serverName}}
+			if s.set, err = openStatefulSet(args[0], account); err != nil {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
+			defer cancel()
+			if err := s.run(ctx); err != nil {
+				return err
+			}
+			return t.Done(cmd.OutOrStdout(), "StatefulSet %s may have %d replicas now.", args[0], replicas)
+		},
+	}
+	cmd.Flags().StringVar(&account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` with the pod's token, ca.crt and namespace")
+	cmd.Flags().StringVar(&serverName, "server-name", "", "host name in the region's certificate (default: the host of --url)")
+	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Minute, "for how long to try")
+	return cmd
+}
+
+// scaling brings the members of a region in line with the pods that its StatefulSet is about to have.
+type scaling struct {
+	region *client
+	set    *statefulSet
+	to     int
+	log    io.Writer
+}
+
+var errOtherSize = errors.New("a stopped region cannot change its size")
+
+// run tries until it is done: elections, new rights and the deletion of volumes all take a moment.
+func (s *scaling) run(ctx context.Context) error {
+	var last error
+	for {
+		err := s.try(ctx)
+		if err == nil || errors.Is(err, errOtherSize) {
+			return err
+		}
+		if last == nil || ctx.Err() == nil && err.Error() != last.Error() {
+			last = err
+			fmt.Fprintln(s.log, "waiting:", err)
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("gave up: %w", last)
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+func (s *scaling) try(ctx context.Context) error {
+	from, err := s.set.replicas(ctx)
+	switch {
+	case err != nil:
+		return err
+	case from == s.to: // the region is not asked: this upgrade may be what repairs it
+		return nil
+	case s.to == 0:
+		return s.set.noteSize(ctx, from)
+	case from == 0:
+		size, err := s.set.notedSize(ctx)
+		if size != 0 && size != s.to {
+			return fmt.Errorf("%w: start it with %d replicas first", errOtherSize, size)
+		}
+		return err
+	}
+	var region api.Members
+	if err := s.region.call(ctx, http.MethodGet, membersPath, nil, &region); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(region.Members, func(m api.Member) bool { return m.Leader }) {
+		return errors.New("the region has no leader")
+	}
+	if err := errors.Join(s.remove(ctx, region.Members), s.allow(ctx, from, region.Removed)); err != nil {
+		return err
+	}
+	return s.set.noteSize(ctx, s.to)
+}
+
+const membersPath = api.Base + "/members"
+
+// remove goes by ordinals alone, never by who is silent. It goes on after a refusal, which the removal of a dead node may lift.
+func (s *scaling) remove(ctx context.Context, members []api.Member) (refused error) {
+	for ordinal := mostReplicas - 1; ordinal >= s.to; ordinal-- {
+		node := s.set.node(ordinal)
+		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
+			continue
+		}
+		if err := s.region.call(ctx, http.MethodDelete, membersPath+"/"+node, nil, nil); err != nil {
+			refused = errors.Join(refused, fmt.Errorf("remove %s: %w", node, err))
+			continue
+		}
+		fmt.Fprintln(s.log, "removed", node)
+	}
+	return refused
+}
+
+// allow deletes the volume first: only as long as the name is listed as removed does anybody know that the volume is of no use.
+func (s *scaling) allow(ctx context.Context, from int, removed []api.RemovedMember) error {
+	for ordinal := from; ordinal < s.to; ordinal++ {
+		node := s.set.node(ordinal)
+		if !slices.ContainsFunc(removed, func(m api.RemovedMember) bool { return m.Node == node }) {
+			continue
+		}
+		if err := s.set.deleteVolume(ctx, ordinal); err != nil {
+			return err
+		}
+		if err := s.region.call(ctx, http.MethodPost, membersPath+"/"+node+"/allow", nil, nil); err != nil {
+			return fmt.Errorf("allow %s: %w", node, err)
+		}
+		fmt.Fprintln(s.log, "allowed", node, "to join again, with a new volume")
+	}
+	return nil
+}

@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"domicile/internal/api"
+)
+
+// scaled is a region and its StatefulSet as member scale finds them. make chart has the real ones.
+type scaled struct {
+	replicas, noted  int
+	members, removed string // names; all but the leader us-0 are silent
+	refuses          string // a change that fails
+}
+
+// serve returns a shell in a pod, the pod's service account, and what was changed so far.
+func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
+	var mu sync.Mutex
+	var changes []string
+	change := func(w http.ResponseWriter, what string) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case what == c.refuses:
+			http.Error(w, `{"status": 409, "detail": "not now", "message": "not now"}`, http.StatusConflict)
+		case slices.Contains(changes, what):
+			w.WriteHeader(http.StatusNotFound)
+		default:
+			changes = append(changes, what)
+			fmt.Fprint(w, "{}")
+		}
+	}
+	const claims = "/api/v1/namespaces/n/persistentvolumeclaims/"
+	mux := http.NewServeMux()
+	for route, verb := range map[string]string{
+		"DELETE /api/v1/members/{name}": "remove ", "POST /api/v1/members/{name}/allow": "allow ", "DELETE " + claims + "{name}": "delete ",
+	} {
+		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) { change(w, verb+r.PathValue("name")) })
+	}
+	mux.HandleFunc("PATCH "+claims+"data-us-0", func(w http.ResponseWriter, r *http.Request) {
+		var note sizeNote
+		_ = json.NewDecoder(r.Body).Decode(&note)
+		change(w, fmt.Sprint("note ", note.Metadata.Annotations.Nodes))
+	})
+	mux.HandleFunc("GET "+claims+"data-us-0", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"metadata": {"annotations": {"domicile/nodes": "%d"}}}`, c.noted)
+	})
+	mux.HandleFunc("GET /apis/apps/v1/namespaces/n/statefulsets/us", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"spec": {"replicas": %d}}`, c.replicas)
+	})
+	mux.HandleFunc("GET /api/v1/members", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(c.list()) })
+	region, kubernetes := httptest.NewServer(mux), httptest.NewTLSServer(mux)
+	t.Cleanup(region.Close)
+	t.Cleanup(kubernetes.Close)
+	return &shell{t: t, url: region.URL, file: writeFile(t, "token", testToken)}, serviceAccount(t, kubernetes), func() string {
+		mu.Lock()
+		defer mu.Unlock()
+		return strings.Join(changes, ", ")
+	}
+}
+
+func (c scaled) list() (list api.Members) {
+	for node := range strings.FieldsSeq(c.members) {
+		member := api.Member{Node: node, State: "down"}
+		if node == "us-0" {
+			member.Leader, member.State = true, "up"
+		}
+		list.Members = append(list.Members, member)
+	}
+	for node := range strings.FieldsSeq(c.removed) {
+		list.Removed = append(list.Removed, api.RemovedMember{Node: node})
+	}
+	return list
+}
+
+func serviceAccount(t *testing.T, kubernetes *httptest.Server) string {
+	host, port, _ := net.SplitHostPort(kubernetes.Listener.Addr().String())
+	t.Setenv("KUBERNETES_SERVICE_HOST", host)
+	t.Setenv("KUBERNETES_SERVICE_PORT", port)
+	dir, ca := t.TempDir(), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: kubernetes.Certificate().Raw})
+	for name, content := range map[string]string{"token": "t", "namespace": "n", "ca.crt": string(ca)} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func TestMemberScale(t *testing.T) {
+	const three, five = "us-0 us-1 us-2", "us-0 us-1 us-2 us-3 us-4"
+	for name, tc := range map[string]struct {
+		scaled
+		to, changes, fault string
+	}{
+		"down":                       {scaled{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
+		"down after an interruption": {scaled{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
+		"down is refused":            {scaled{replicas: 5, members: five, refuses: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
+		"up for the first time":      {scaled{replicas: 3, members: three}, "5", "note 5", ""},
+		"up again":                   {scaled{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
+		"members keep their volumes": {scaled{replicas: 3, members: five}, "5", "note 5", ""},
+		"the volume stays":           {scaled{replicas: 3, members: three, removed: "us-3", refuses: "delete data-us-3"}, "5", "", "409 Conflict: not now"},
+		"no leader":                  {scaled{replicas: 3, members: "us-1", removed: "us-3"}, "5", "", "no leader"},
+		"same size without a leader": {scaled{replicas: 5, removed: "us-4"}, "5", "", ""},
+		"stop":                       {scaled{replicas: 5, members: five}, "0", "note 5", ""},
+		"start":                      {scaled{noted: 5}, "5", "", ""},
+		"start without a note":       {scaled{}, "3", "", ""},
+		"start with another size":    {scaled{noted: 7}, "3", "", "start it with 7 replicas"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, account, changes := tc.serve(t)
+			args := []string{"member", "scale", "us", tc.to, "--service-account", account}
+			if tc.fault == "" {
+				s.run(args...)
+			} else {
+				s.fails(1, tc.fault, append(args, "--timeout", "2s")...)
+			}
+			if got := changes(); got != tc.changes {
+				t.Errorf("changed %q, want %q", got, tc.changes)
+			}
+		})
+	}
+}
+
+func TestMemberScale_usage(t *testing.T) {
+	s, account, _ := scaled{}.serve(t)
+	for _, replicas := range []string{"2", "8", "many"} {
+		s.fails(2, "from 3 to 7", "member", "scale", "us", replicas, "--service-account", account)
+	}
+	s.fails(2, "not the name", "member", "scale", "sts/us", "3", "--service-account", account)
+	s.fails(1, "read the service account", "member", "scale", "us", "3", "--service-account", t.TempDir())
+	t.Setenv("KUBERNETES_SERVICE_HOST", "")
+	s.fails(2, "runs in a pod", "member", "scale", "us", "3", "--service-account", account)
+}

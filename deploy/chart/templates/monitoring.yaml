@@ -1,0 +1,44 @@
+{{- define "domicile.monitoring" -}}
+{{ include "domicile.metadata" (list . "monitoring") }}
+  {{- range $key, $value := .Values.monitoring.labels }}
+  {{ $key }}: {{ quote $value }}
+  {{- end }}
+{{- end }}
+{{- if .Values.monitoring.serviceMonitor }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  {{- include "domicile.monitoring" . | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "domicile.labels" (list . "peers") | nindent 6 }}
+  endpoints:
+    - port: ops
+      # The labels that the rules and the dashboard expect.
+      relabelings:
+        - {targetLabel: job, replacement: domicile}
+        - {targetLabel: region, replacement: {{ quote .Values.config.region }}}
+        - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- end }}
+{{- if .Values.monitoring.rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  {{- include "domicile.monitoring" . | nindent 2 }}
+spec:
+  {{- .Files.Get "files/rules.yaml" | nindent 2 }}
+{{- end }}
+{{- if .Values.monitoring.dashboard }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "domicile.monitoring" . | nindent 2 }}
+    grafana_dashboard: "1"
+data:
+  domicile.json: |
+    {{- .Files.Get "files/dashboard.json" | nindent 4 }}
+{{- end }}

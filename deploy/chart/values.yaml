@@ -1,0 +1,64 @@
+# One release is one region; docs/kubernetes.md is the manual. The nodes are named after the release: us-0, us-1 and so on.
+
+# Required: your build of deploy/Containerfile, with a tag or a digest.
+image: ""
+imagePullSecrets: []
+
+# 3, 5 or 7; 0 stops the region and keeps its data. Change it with helm, not with kubectl scale, which runs no hooks.
+replicas: 3
+
+# The configuration of the nodes (deploy/domicile.yaml has every key); region and regions are required. The chart sets the listeners,
+# data_dir, peer and the paths of keys. ${NODE} is the pod's name. A change restarts the pods one at a time.
+config: {}
+
+# Your Secret with ca.pem, keyring.json, operator-token, and NODE.pem and NODE.key of seven nodes. Default: RELEASE-keys.
+keysSecret: ""
+
+# Your Secret with the public certificate (tls.crt, tls.key). Without it the nodes speak plain HTTP, for an ingress that ends TLS.
+tlsSecret: ""
+
+# Node certificates from cert-manager, in place of those in keysSecret.
+certManager:
+  enabled: false
+  clusterID: ""                     # from ca.pem: domicile://CLUSTER-ID/REGION/ca
+  issuerRef: {}                     # an issuer that signs with the region's CA outside of the cluster
+
+service:
+  type: ClusterIP
+  externalTrafficPolicy: ""         # Local keeps the addresses of clients, for a LoadBalancer
+  annotations: {}
+
+# Each node's volume. Kubernetes does not let an upgrade change these.
+storage:
+  size: 20Gi
+  className: ""
+
+resources:
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {memory: 4Gi}
+
+# The label of machines over whose values the pods are spread evenly. In a cluster without zones: kubernetes.io/hostname.
+spreadOver: topology.kubernetes.io/zone
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+serviceAccountName: ""
+
+# For what config refers to: variables, a mail password, a logo, a directory for backups. Secrets need defaultMode: 0440.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+networkPolicy:
+  enabled: true
+  publicFrom: []                    # who reaches the public port. Empty: everybody
+  opsFrom:                          # who reaches the operations port, which has no authentication. Empty: nobody
+    - namespaceSelector:
+        matchLabels: {kubernetes.io/metadata.name: monitoring}
+
+monitoring:
+  serviceMonitor: false             # these two need the Prometheus Operator
+  rules: false
+  dashboard: false                  # a ConfigMap for Grafana's sidecar
+  labels: {}                        # by which your Prometheus selects them

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+)
+
+const publicHost = "us.domicile.example"
+
+// makeKeys makes the Secrets that the manual asks for, and a client that trusts the public certificate.
+func (s *story) makeKeys(ctx context.Context) (faults error) {
+	pki := func(dir string, args ...string) {
+		faults = errors.Join(faults, execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
+	}
+	read := func(file string) []byte {
+		content, err := os.ReadFile(filepath.Join(s.dir, file))
+		faults = errors.Join(faults, err)
+		return content
+	}
+	s.operator = rand.Text()
+	pki("pki", "init", "--region", "us")
+	keys := object{"ca.pem": read("pki/ca.pem"), "keyring.json": read("pki/keyring.json"), "operator-token": []byte(s.operator)}
+	for n := range 7 {
+		node := fmt.Sprint("us-", n)
+		pki("pki", "node", "--node", node, "--host", node)
+		keys[node+".pem"], keys[node+".key"] = read("pki/"+node+".pem"), read("pki/"+node+".key")
+	}
+	pki("web", "init", "--region", "web") // an authority that no pod knows
+	pki("web", "node", "--node", "public", "--host", publicHost)
+	for name, data := range map[string]object{
+		"us-keys":  keys,
+		"us-tls":   {"tls.crt": read("web/public.pem"), "tls.key": read("web/public.key")},
+		"too-much": {"ca.key": []byte("a key")},
+	} {
+		faults = errors.Join(faults, s.kube.post(ctx, core+"/secrets", object{"metadata": object{"name": name}, "data": data}))
+	}
+	var err error
+	s.client, err = trusting(filepath.Join(s.dir, "web", "ca.pem"), publicHost)
+	// Each request is balanced anew, and Go repeats none.
+	s.client.Transport.(*http.Transport).DisableKeepAlives = true
+	return errors.Join(faults, err)
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"domicile/internal/seal"
+	"domicile/test/region"
+)
+
+const (
+	namespace  = "domicile-us"
+	core       = "/api/v1/namespaces/" + namespace
+	apiServer  = "127.0.0.1:6443"
+	apiService = "10.96.0.1" // where pods find it
+
+	etcdLine      = "etcd --data-dir=etcd --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379"
+	apiServerLine = `kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1
+		--cert-dir=. --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/16 --authorization-mode=RBAC
+		--token-auth-file=tokens.csv --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key
+		--service-account-issuer=https://` + apiServer
+	controllersLine = `kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --root-ca-file=apiserver.crt
+		--controllers=statefulset,job,endpointslice,disruption,garbagecollector,pvc-protection,serviceaccount,root-ca-cert-publisher`
+
+	kubeconfig = `
+clusters: [{name: test, cluster: {server: "https://%s", certificate-authority: apiserver.crt}}]
+users: [{name: test, user: {token: %q}}]
+contexts: [{name: test, context: {cluster: test, user: test, namespace: %s}}]
+current-context: test
+`
+)
+
+// kubernetes is the API server, for its administrator.
+type kubernetes struct{ region.API }
+
+// startKubernetes starts a control plane, with a namespace that admits only pods of the strictest security standard.
+func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
+	k := kubernetes{region.API{Base: "https://" + apiServer, Token: rand.Text()}}
+	key, err := seal.NewSigningKey("RS256")
+	err = errors.Join(err,
+		os.WriteFile(filepath.Join(dir, "accounts.key"), []byte(key.Reveal()), 0o600),
+		os.WriteFile(filepath.Join(dir, "tokens.csv"), []byte(k.Token+",admin,1,system:masters\n"), 0o600),
+		os.WriteFile(filepath.Join(dir, "kubeconfig"), fmt.Appendf(nil, kubeconfig, apiServer, k.Token, namespace), 0o600),
+		daemon(dir, etcdLine), daemon(dir, apiServerLine))
+	if err != nil {
+		return k, err
+	}
+	err = await(ctx, func() (err error) {
+		if k.Client, err = trusting(filepath.Join(dir, "apiserver.crt"), ""); err != nil {
+			return err
+		}
+		return k.get(ctx, "/readyz", nil)
+	})
+	if err != nil {
+		return k, fmt.Errorf("start the API server: %w", err)
+	}
+	restricted := object{"metadata": object{"name": namespace, "labels": object{"pod-security.kubernetes.io/enforce": "restricted"}}}
+	err = errors.Join(daemon(dir, controllersLine), k.post(ctx, "/api/v1/namespaces", restricted),
+		forward(ctx, apiService, 443, func() string { return apiServer }))
+	if err != nil {
+		return k, err
+	}
+	return k, await(ctx, func() error { return k.get(ctx, core+"/serviceaccounts/default", nil) })
+}
+
+// daemon starts a program that ends with the run's namespaces.
+func daemon(dir, line string) error {
+	words := strings.Fields(line)
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.Dir = dir
+	return startLogged(cmd, filepath.Join(dir, words[0]+".log"))
+}
+
+func startLogged(cmd *exec.Cmd, file string) error {
+	log, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	return cmd.Start()
+}
+
+func trusting(caFile, serverName string) (*http.Client, error) {
+	ca, err := os.ReadFile(caFile)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	client := region.NewClient()
+	client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: serverName}}
+	return client, err
+}
+
+func (k kubernetes) get(ctx context.Context, path string, answer any) error {
+	return k.Do(ctx, http.MethodGet, path, nil, answer)
+}
+
+func (k kubernetes) post(ctx context.Context, path string, body object) error {
+	return k.Do(ctx, http.MethodPost, path, body, nil)
+}
+
+// change merges a patch into an object, or deletes it. An object that is gone already is no error.
+func (k kubernetes) change(ctx context.Context, method, path string, patch any) error {
+	status, answer, err := region.Call(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
+	if err == nil && status >= http.StatusMultipleChoices && status != http.StatusNotFound {
+		return fmt.Errorf("%s %s: status %d: %s", method, path, status, answer)
+	}
+	return err
+}
+
+// uids returns the ids of all objects of a kind by their names: an object that was replaced has another.
+func (k kubernetes) uids(ctx context.Context, kind string) (map[string]string, error) {
+	var list struct{ Items []struct{ Metadata metadata } }
+	err := k.get(ctx, core+"/"+kind, &list)
+	uids := make(map[string]string)
+	for _, item := range list.Items {
+		uids[item.Metadata.Name] = item.Metadata.UID
+	}
+	return uids, err
+}

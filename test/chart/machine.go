@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+const machineName = "machine"
+
+// machine is the cluster's only one. It takes every pod.
+type machine struct {
+	kube     kubernetes
+	services *services
+	dir      string
+	fail     func(error) // ends the run
+}
+
+func newMachine(ctx context.Context, kube kubernetes, binary, dir string, fail func(error)) (*machine, error) {
+	m := &machine{kube: kube, services: &services{kube: kube, forwarded: make(map[string]bool)}, dir: dir, fail: fail}
+	image, err := os.ReadFile(binary)
+	return m, errors.Join(err, os.WriteFile(filepath.Join(dir, "image"), image, 0o755),
+		kube.post(ctx, "/api/v1/nodes", object{"metadata": object{"name": machineName}}))
+}
+
+// run starts the pods that appear, and tells those that are being deleted.
+func (m *machine) run(ctx context.Context) error {
+	deleters := make(map[string]context.CancelFunc) // by uid
+	for pause(ctx, 400*time.Millisecond) {
+		var pods struct{ Items []pod }
+		hosts, err := m.services.follow(ctx)
+		if err := errors.Join(err, m.kube.get(ctx, core+"/pods", &pods)); err != nil {
+			return err
+		}
+		for _, p := range pods.Items {
+			uid := p.Metadata.UID
+			root := filepath.Join(m.dir, "pods", uid)
+			if err := replaceFile(filepath.Join(root, "etc", "hosts"), hosts); err != nil {
+				return err
+			}
+			if deleters[uid] == nil {
+				var wanted context.Context
+				wanted, deleters[uid] = context.WithCancel(ctx)
+				process := &process{pod: p, machine: m, root: root, number: len(deleters)}
+				go func() { process.check(process.run(ctx, wanted)) }()
+			}
+			if p.Metadata.DeletionTimestamp != "" {
+				deleters[uid]()
+			}
+		}
+	}
+	return nil
+}
+
+func replaceFile(file, content string) error {
+	if old, err := os.ReadFile(file); err == nil && string(old) == content {
+		return nil
+	}
+	err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file+".new", []byte(content), 0o644), os.Rename(file+".new", file))
+	if err != nil {
+		return fmt.Errorf("replace %s: %w", file, err)
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+)
+
+func main() {
+	binary := flag.String("binary", "bin/domicile", "the binary that the image would have")
+	flag.Parse()
+	var err error
+	if dir := os.Getenv(insideVariable); dir != "" {
+		err = run(*binary, dir)
+	} else {
+		err = enter()
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "chart:", err)
+		os.Exit(1)
+	}
+}
+
+const insideVariable = "DOMICILE_CHART_DIR"
+
+// enter runs this program again in namespaces, with which all its processes, mounts and addresses end.
+func enter() error {
+	dir, err := os.MkdirTemp("", "domicile-chart-")
+	if err != nil {
+		return err
+	}
+	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
+	// No more of the environment, which may name a real cluster.
+	cmd.Env = []string{insideVariable + "=" + dir, "HOME=" + dir, "KUBECONFIG=" + dir + "/kubeconfig", "PATH=" + os.Getenv("PATH")}
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Pdeathsig: syscall.SIGKILL, Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS,
+	}
+	if os.Geteuid() != 0 {
+		cmd.Env = append(cmd.Env, oneUserVariable+"=1")
+		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
+		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
+		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
+	}
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("%w; the logs are in %s", err, dir)
+	}
+	return os.RemoveAll(dir)
+}
+
+// oneUserVariable is set in a user namespace, where pods cannot have a user of their own.
+const oneUserVariable = "DOMICILE_CHART_ONE_USER"
+
+func run(binary, dir string) error {
+	syscall.Umask(0o022)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Minute)
+	defer cancel()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	if err := openNetwork(ctx); err != nil {
+		return err
+	}
+	kube, err := startKubernetes(ctx, dir)
+	if err != nil {
+		return err
+	}
+	machine, err := newMachine(ctx, kube, binary, dir, fail)
+	if err != nil {
+		return err
+	}
+	go func() { fail(machine.run(ctx)) }()
+	s := &story{kube: kube, services: machine.services, binary: binary, dir: dir}
+	if err = s.run(ctx); ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// execute runs a program to its end; an error has its output.
+func execute(ctx context.Context, name string, args ...string) error {
+	if out, err := exec.CommandContext(ctx, name, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, out)
+	}
+	return nil
+}
+
+// await tries for up to two minutes.
+func await(ctx context.Context, try func() error) error {
+	for end := time.Now().Add(2 * time.Minute); ; {
+		if err := try(); err == nil || time.Now().After(end) || !pause(ctx, 500*time.Millisecond) {
+			return err
+		}
+	}
+}
+
+// pause reports whether to go on.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}

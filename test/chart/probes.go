@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/http"
+
+	"domicile/test/region"
+)
+
+// probe runs the pod's probes, at their own pace.
+func (p *process) probe(ctx context.Context) {
+	c := p.Spec.Containers[0]
+	for started := range p.verdicts(ctx, c.StartupProbe) {
+		if started {
+			break
+		}
+		p.check(errors.New("the startup probe failed"))
+	}
+	go func() {
+		for alive := range p.verdicts(ctx, c.LivenessProbe) {
+			if !alive {
+				p.check(errors.New("the liveness probe failed"))
+			}
+		}
+	}()
+	was := false
+	for ready := range p.verdicts(ctx, c.ReadinessProbe) {
+		if ready != was {
+			p.check(p.report(context.WithoutCancel(ctx), "Running", map[bool]string{true: "True", false: "False"}[ready]))
+		}
+		was = ready
+	}
+}
+
+// verdicts gives true for each success, and false for each failure from the threshold on.
+func (p *process) verdicts(ctx context.Context, probe *probe) iter.Seq[bool] {
+	var url string
+	for _, port := range p.Spec.Containers[0].Ports {
+		if port.Name == probe.HTTPGet.Port {
+			url = fmt.Sprint("http://", p.ip, ":", port.ContainerPort, probe.HTTPGet.Path)
+		}
+	}
+	client := &http.Client{Timeout: seconds(probe.TimeoutSeconds)}
+	return func(yield func(bool) bool) {
+		for failures := 0; pause(ctx, seconds(probe.PeriodSeconds)); {
+			failures++
+			if status, _, _ := region.Call(ctx, client, http.MethodGet, url, "", "", nil); status == http.StatusOK {
+				failures = 0
+			}
+			if (failures == 0 || failures >= probe.FailureThreshold) && !yield(failures == 0) {
+				return
+			}
+		}
+	}
+}

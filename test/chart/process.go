@@ -1,0 +1,96 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// process runs one pod. Where a kubelet would restart or kill a node, the run fails.
+type process struct {
+	pod
+	*machine
+	number   int
+	root, ip string
+}
+
+func (p *process) path() string { return core + "/pods/" + p.Metadata.Name }
+
+func (p *process) check(err error) {
+	if err != nil {
+		p.fail(fmt.Errorf("pod %s: %w", p.Metadata.Name, err))
+	}
+}
+
+// run is the life of the pod; wanted ends when it is being deleted.
+func (p *process) run(ctx, wanted context.Context) error {
+	cmd, err := p.start(ctx)
+	if err != nil {
+		return err
+	}
+	if p.Spec.RestartPolicy == "Never" {
+		phase := "Succeeded"
+		if cmd.Wait() != nil {
+			phase = "Failed"
+		}
+		return p.report(ctx, phase, "False")
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	go p.probe(wanted)
+	select {
+	case <-ended:
+		return fmt.Errorf("ended by itself: %s", cmd.ProcessState)
+	case <-wanted.Done():
+	}
+	_ = cmd.Process.Signal(syscall.SIGTERM) // if it has ended, that is told below
+	select {
+	case err := <-ended:
+		return errors.Join(err, p.kube.change(ctx, http.MethodDelete, p.path()+"?gracePeriodSeconds=0", nil))
+	case <-time.After(seconds(p.Spec.TerminationGracePeriodSeconds)):
+		return errors.New("did not stop within its grace period")
+	}
+}
+
+func (p *process) start(ctx context.Context) (*exec.Cmd, error) {
+	network, ip, err := addNetwork(ctx, p.number)
+	binding := object{"metadata": object{"name": p.Metadata.Name}, "target": object{"name": machineName}}
+	if err := errors.Join(err, p.kube.post(ctx, p.path()+"/binding", binding), p.makeRoot(ctx)); err != nil {
+		return nil, err
+	}
+	p.ip = ip
+	c, user := p.Spec.Containers[0], p.Spec.SecurityContext
+	enter := []string{"--net=" + network, "--root=" + p.root, "--wd=" + p.root}
+	if os.Getenv(oneUserVariable) == "" {
+		enter = append(enter, fmt.Sprint("--setuid=", user.RunAsUser), fmt.Sprint("--setgid=", user.RunAsGroup))
+	}
+	cmd := exec.Command("nsenter", slices.Concat(enter, c.Command, c.Args)...)
+	cmd.Env = []string{"KUBERNETES_SERVICE_HOST=" + apiService, "KUBERNETES_SERVICE_PORT=443"}
+	for _, variable := range c.Env {
+		if variable.ValueFrom != nil {
+			variable.Value = variable.ValueFrom.of(p.pod)
+		}
+		cmd.Env = append(cmd.Env, variable.Name+"="+variable.Value)
+	}
+	name := p.Metadata.Name
+	if job := p.Metadata.Labels["job-name"]; job != "" {
+		name = job
+	}
+	return cmd, errors.Join(startLogged(cmd, filepath.Join(p.dir, name+".log")), p.report(ctx, "Running", "False"))
+}
+
+func (p *process) report(ctx context.Context, phase, ready string) error {
+	return p.kube.change(ctx, http.MethodPatch, p.path()+"/status", object{"status": object{
+		"phase": phase, "podIP": p.ip, "podIPs": []object{{"ip": p.ip}},
+		"conditions": []object{{"type": "Ready", "status": ready, "lastTransitionTime": time.Now().UTC().Format(time.RFC3339)}},
+	}})
+}
+
+func seconds(n int) time.Duration { return time.Duration(n) * time.Second }

@@ -1,0 +1,170 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/internal/api"
+	"domicile/test/region"
+)
+
+const (
+	install  = "install us deploy/chart -f test/chart/values/least.yaml"
+	upgrade  = "upgrade us deploy/chart --reuse-values --set "
+	nodePods = "pods?labelSelector=app.kubernetes.io/component=node"
+	claims   = "persistentvolumeclaims"
+)
+
+// step is a command line of Helm, and what must be true after it.
+type step struct {
+	name, helm string
+	nodes      int    // pods, which all are ready and vote
+	loaded     bool   // no request may fail meanwhile
+	restarts   string // the pods that are replaced
+	empties    string // the volumes that are replaced
+	refusal    string // what Helm or the hook says, if the step must fail
+}
+
+var steps = []step{
+	{name: "a Secret with ca.key is refused", helm: install + " --set keysSecret=too-much", refusal: "holds ca.key"},
+	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3},
+	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, loaded: true},
+	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
+	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, loaded: true, empties: "data-us-3 data-us-4"},
+	{name: "5 → 0", helm: upgrade + "replicas=0"},
+	{name: "0 → 3 is refused", helm: upgrade + "replicas=3", refusal: "start it with 5 replicas"},
+	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
+	{name: "uninstall", helm: "uninstall us"},
+	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},
+	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
+	{name: "change the configuration", helm: upgrade + "config.log.format=text", nodes: 3, loaded: true, restarts: "us-0 us-1 us-2"},
+}
+
+// story is an operator who takes a region through the steps.
+type story struct {
+	kube        kubernetes
+	services    *services
+	binary, dir string
+
+	client        *http.Client
+	url, operator string
+	load          load
+}
+
+func (s *story) admin() region.API {
+	return region.API{Client: s.client, Base: s.url + api.Base, Token: s.operator}
+}
+
+func (s *story) scim() region.API {
+	return region.API{Client: s.client, Base: s.url + s.load.path, Token: s.load.token}
+}
+
+func (s *story) run(ctx context.Context) error {
+	if err := s.makeKeys(ctx); err != nil {
+		return err
+	}
+	for _, step := range steps {
+		began, before := time.Now(), s.load.created.Load()
+		var err error
+		if step.loaded {
+			err = s.load.during(ctx, s.scim(), func() error { return s.take(ctx, step) })
+		} else {
+			err = s.take(ctx, step)
+		}
+		if err == nil && step.nodes > 0 {
+			err = s.use(ctx, step.nodes)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", step.name, err)
+		}
+		fmt.Printf("ok  %-32s %3.0f s %6d requests\n", step.name, time.Since(began).Seconds(), 2*(s.load.created.Load()-before))
+	}
+	fmt.Printf("No request failed, and the region has all %d users.\n", s.load.created.Load())
+	return nil
+}
+
+// use wants the region to take a write and to have all earlier ones. Then the last node leads, which is the first to go.
+func (s *story) use(ctx context.Context, nodes int) error {
+	if s.load.token == "" {
+		if err := s.load.prepare(ctx, s.admin()); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(s.load.create(ctx, s.scim()), s.load.audit(ctx, s.scim())); err != nil {
+		return err
+	}
+	transfer := fmt.Sprint(strings.TrimPrefix(api.Do.TransferLeader.Path, api.Base), "?to=us-", nodes-1)
+	return await(ctx, func() error { return s.admin().Do(ctx, http.MethodPost, transfer, nil, nil) })
+}
+
+func (s *story) take(ctx context.Context, step step) error {
+	pods, err := s.kube.uids(ctx, nodePods)
+	if err != nil {
+		return err
+	}
+	volumes, err := s.kube.uids(ctx, claims)
+	if err != nil {
+		return err
+	}
+	err = execute(ctx, "helm", strings.Fields(step.helm+" --wait")...)
+	if step.refusal != "" {
+		hook, _ := os.ReadFile(filepath.Join(s.dir, "us-scale.log")) // none, if no hook has run
+		if err == nil || !strings.Contains(err.Error()+string(hook), step.refusal) {
+			return errors.Join(fmt.Errorf("it was not refused with %q", step.refusal), err)
+		}
+	} else if err != nil {
+		return err
+	}
+	if err := await(ctx, func() error { return s.settled(ctx, step.nodes) }); err != nil {
+		return err
+	}
+	return errors.Join(s.replaced(ctx, nodePods, pods, step.restarts), s.replaced(ctx, claims, volumes, step.empties))
+}
+
+// settled wants so many pods, endpoints and voters, and no more.
+func (s *story) settled(ctx context.Context, nodes int) error {
+	pods, err := s.kube.uids(ctx, nodePods)
+	if ready := s.services.ready("us"); len(pods) != nodes || len(ready) != nodes {
+		return errors.Join(err, fmt.Errorf("there are %d pods, and %d are ready", len(pods), len(ready)))
+	}
+	if err != nil || nodes == 0 {
+		return err
+	}
+	var public service
+	if err := s.kube.get(ctx, core+"/services/us", &public); err != nil {
+		return err
+	}
+	s.url = map[int]string{80: "http://", 443: "https://"}[public.Spec.Ports[0].Port] + public.Spec.ClusterIP
+	var list api.Members
+	if err := s.admin().Do(ctx, http.MethodGet, "/members", nil, &list); err != nil {
+		return err
+	}
+	amiss := func(m api.Member) bool { return !m.Voter || m.State != "up" || pods[m.Node] == "" }
+	if len(list.Members) != nodes || slices.ContainsFunc(list.Members, amiss) {
+		return fmt.Errorf("the members are %+v", list.Members)
+	}
+	return nil
+}
+
+// replaced compares the objects of a kind with those of before. Pods may go; a volume that went counts as replaced.
+func (s *story) replaced(ctx context.Context, kind string, before map[string]string, want string) error {
+	now, err := s.kube.uids(ctx, kind)
+	var names []string
+	for name, uid := range before {
+		if now[name] != uid && (now[name] != "" || kind == claims) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	if got := strings.Join(names, " "); err == nil && got != want {
+		return fmt.Errorf("%q were replaced, want %q", got, want)
+	}
+	return err
+}
