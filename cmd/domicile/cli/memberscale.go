@@ -108,8 +108,8 @@ func (s *scaling) try(ctx context.Context) error {
 	if err := s.region.call(ctx, http.MethodGet, membersPath, nil, &region); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(region.Members, func(m api.Member) bool { return m.Leader }) {
-		return errors.New("the region has no leader")
+	if err := s.keepLeader(ctx, region.Members); err != nil {
+		return err
 	}
 	if err := errors.Join(s.remove(ctx, region.Members), s.allow(ctx, from, region.Removed)); err != nil {
 		return err
@@ -119,10 +119,36 @@ func (s *scaling) try(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
+// keepLeader sees to a leader that stays. One that is removed hands over to anybody, perhaps to the next to go, and that second
+// election would fail the requests at the node that is removed already.
+func (s *scaling) keepLeader(ctx context.Context, members []api.Member) error {
+	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
+	if leader < 0 {
+		return errors.New("the region has no leader")
+	}
+	if !slices.Contains(s.leaving(), members[leader].Node) {
+		return nil
+	}
+	err := errors.New("no voter that stays answers")
+	for _, m := range members {
+		if err != nil && m.Voter && m.State == "up" && !slices.Contains(s.leaving(), m.Node) {
+			err = s.region.call(ctx, http.MethodPost, api.Do.TransferLeader.Path+"?to="+m.Node, nil, nil)
+		}
+	}
+	return err
+}
+
+// leaving names the nodes that will have no pod, the last one first.
+func (s *scaling) leaving() (nodes []string) {
+	for ordinal := mostReplicas - 1; ordinal >= s.to; ordinal-- {
+		nodes = append(nodes, s.set.node(ordinal))
+	}
+	return nodes
+}
+
 // remove goes by ordinals alone, never by who is silent. It goes on after a refusal, which the removal of a dead node may lift.
 func (s *scaling) remove(ctx context.Context, members []api.Member) (refused error) {
-	for ordinal := mostReplicas - 1; ordinal >= s.to; ordinal-- {
-		node := s.set.node(ordinal)
+	for _, node := range s.leaving() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
 			continue
 		}

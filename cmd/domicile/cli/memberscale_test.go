@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -20,7 +21,8 @@ import (
 // scaled is a region and its StatefulSet as member scale finds them. make chart has the real ones.
 type scaled struct {
 	replicas, noted  int
-	members, removed string // names; all but the leader us-0 are silent
+	members, removed string // names; us-1 is silent
+	leader           string // empty: us-0
 	refuses          string // a change that fails
 }
 
@@ -48,6 +50,7 @@ func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
 	} {
 		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) { change(w, verb+r.PathValue("name")) })
 	}
+	mux.HandleFunc("POST /api/v1/leader/transfer", func(w http.ResponseWriter, r *http.Request) { change(w, "lead "+r.FormValue("to")) })
 	mux.HandleFunc("PATCH "+claims+"data-us-0", func(w http.ResponseWriter, r *http.Request) {
 		var note sizeNote
 		_ = json.NewDecoder(r.Body).Decode(&note)
@@ -72,9 +75,9 @@ func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
 
 func (c scaled) list() (list api.Members) {
 	for node := range strings.FieldsSeq(c.members) {
-		member := api.Member{Node: node, State: "down"}
-		if node == "us-0" {
-			member.Leader, member.State = true, "up"
+		member := api.Member{Node: node, Voter: true, State: "up", Leader: node == cmp.Or(c.leader, "us-0")}
+		if node == "us-1" {
+			member.State = "down"
 		}
 		list.Members = append(list.Members, member)
 	}
@@ -105,6 +108,8 @@ func TestMemberScale(t *testing.T) {
 	}{
 		"down":                       {scaled{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
 		"down after an interruption": {scaled{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
+		"the leader goes":            {scaled{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3", "lead us-2, remove us-4, remove us-3, note 3", ""},
+		"nobody can take over":       {scaled{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays"},
 		"down is refused":            {scaled{replicas: 5, members: five, refuses: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
 		"up for the first time":      {scaled{replicas: 3, members: three}, "5", "note 5", ""},
 		"up again":                   {scaled{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
