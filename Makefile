@@ -117,7 +117,7 @@ chaos: build strace ## two regions under load while leaders are killed, paused, 
 	$(if $(ARGS),,$(MAKE) --no-print-directory chart)
 
 # What the targets helm and kubernetes install comes after what the machine has.
-chart chart-check helm kubernetes: export PATH := $(PATH):$(CURDIR)/bin/helm:$(CURDIR)/bin/kubernetes/bin
+chart chart-check helm kubernetes: export PATH := $(PATH):$(CURDIR)/bin/helm/bin:$(CURDIR)/bin/kubernetes/bin
 
 .PHONY: chart-check
 chart-check: helm ## lint the Helm chart and render its variants
@@ -128,8 +128,9 @@ chart: build helm kubernetes etcd ## install the chart on a real API server, run
 	$(GO) run ./test/chart -binary $(BIN)
 
 .PHONY: helm
-helm: ## build Helm into bin/ where it is missing
-	@command -v helm >/dev/null || GOBIN=$(CURDIR)/bin/helm $(GO) install helm.sh/helm/v4/cmd/helm@v4.2.0
+helm: ## install Helm into bin/ where it is missing; without micromamba it is built, which takes minutes
+	@command -v helm >/dev/null || micromamba create -y -q -p $(CURDIR)/bin/helm -c conda-forge kubernetes-helm=4 || \
+	  GOBIN=$(CURDIR)/bin/helm/bin $(GO) install helm.sh/helm/v4/cmd/helm@v4.2.0
 
 .PHONY: kubernetes
 kubernetes: ## install Kubernetes' API server and controllers into bin/ where they are missing (needs micromamba)

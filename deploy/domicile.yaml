@@ -34,6 +34,9 @@ client_header: X-Forwarded-For
 # protocol (docs/configuration.md, "Proxies and load balancers").
 proxy_protocol: false
 
+# Environment variables that values in this file may refer to, as ${NODE}.
+variables: []
+
 # The region's keys, the same on every node of the region (made by `domicile pki init`).
 keyring_file: /etc/domicile/keyring.json
 # Or, in its place, a program and its arguments that print them: [vault, kv, get, -field=ring, secret/domicile/us]

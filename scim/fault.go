@@ -85,7 +85,7 @@ var shapes = map[directory.Kind]shape{
 }
 
 const (
-	busyDetail     = "the service is busy or changing its leader; nothing is lost, try again"
+	busyDetail     = "the service is busy, changing its leader or moving the organization; nothing is lost, try again"
 	internalDetail = "the request failed because of a fault in the service; try again, and if it stays, tell the service's operator the time"
 	challenge      = `Bearer realm="SCIM"`
 )

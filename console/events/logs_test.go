@@ -43,7 +43,7 @@ func TestList_logs(t *testing.T) {
 		t.Errorf("without being asked for: %+v, %v", page.Events, err)
 	}
 	for name, who := range map[string]api.At{
-		"a key without the right": {Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}}}, "the whole region": {},
+		"a key without the right": {Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}}}, "one of the region": {Caller: api.Caller{Rights: []string{"events:read"}}},
 	} {
 		if _, err := s.List(t.Context(), who, api.EventQuery{Logs: true}); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", name, err)
@@ -53,7 +53,7 @@ func TestList_logs(t *testing.T) {
 
 // The region's feed has each row of every log once and in order, whatever the size of its pages.
 func TestLogs_ofAllOrganizations(t *testing.T) {
-	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
+	l := consoletest.NewLedger(t)
 	for _, id := range []string{"beta", "acme"} {
 		l.Must(directory.OrganizationID(id), &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: id}})
 	}
@@ -61,9 +61,9 @@ func TestLogs_ofAllOrganizations(t *testing.T) {
 	want := []string{"audit.organization.created ", "audit.organization.created beta", "audit.organization.created ", "audit.organization.created acme", "audit.role.created "}
 	for _, size := range []int{1, 2, 100} {
 		var got []string
-		for page := (Page{More: true}); page.More; {
+		for page := (events.Page{More: true}); page.More; {
 			var err error
-			if page, err = New(l).After(t.Context(), api.At{}, page.Next, Want{Size: size, Logs: true}); err != nil {
+			if page, err = events.New(l).After(t.Context(), api.At{}, page.Next, events.Want{Size: size, Logs: true}); err != nil {
 				t.Fatal(err)
 			}
 			for _, event := range page.Events {

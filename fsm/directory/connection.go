@@ -128,7 +128,6 @@ const (
 	maxMaxAge    = 365 * 24 * 3600
 	maxClientID  = 512
 	maxName      = 100
-	maxScopes    = 20
 	maxScope     = 200
 
 	// MaxIssuer bounds an issuer.
@@ -200,9 +199,6 @@ func (s *ConnectionSettings) Validate() error {
 	case AuthBasic, AuthPost, AuthPrivateKey:
 	default:
 		return Errorf(KindInvalid, "auth_method", "auth_method must be client_secret_basic, client_secret_post or private_key_jwt")
-	}
-	if len(s.Scopes) > maxScopes {
-		return Errorf(KindTooLarge, "scopes", "at most %d scopes", maxScopes)
 	}
 	for _, scope := range s.Scopes {
 		if scope == "" || len(scope) > maxScope || strings.ContainsAny(scope, " \t\r\n\"\\") {

@@ -26,7 +26,6 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	}{
 		"no method":       {func(s *directory.ConnectionSettings) { s.AuthMethod = "" }, directory.KindInvalid, "auth_method"},
 		"long scope":      {func(s *directory.ConnectionSettings) { s.Scopes = []string{strings.Repeat("s", 201)} }, directory.KindInvalid, "scopes"},
-		"too many scopes": {func(s *directory.ConnectionSettings) { s.Scopes = make([]string, 51) }, directory.KindTooLarge, "scopes"},
 		"response mode":   {func(s *directory.ConnectionSettings) { s.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode"},
 		"prompt":          {func(s *directory.ConnectionSettings) { s.Prompt = "none" }, directory.KindInvalid, "prompt"},
 		"negative age":    {func(s *directory.ConnectionSettings) { s.MaxAge = -1 }, directory.KindInvalid, "max_age"},

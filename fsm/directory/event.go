@@ -128,3 +128,6 @@ const (
 	defaultEventDays      = 30
 	defaultEventMegabytes = 8
 )
+
+// FullFeeds bounds the events of a whole cluster: to as much as this many organizations may have.
+const FullFeeds = 128

@@ -150,7 +150,7 @@ const (
 	lossSpan  = 60 * minute // the longest one
 
 	LossLife       = 30 * day
-	MaxLost        = 500_000 // facts of an organization; the oldest make room
+	MaxLost        = 500_000 // facts of an organization; the oldest are deleted first
 	MaxRestored    = 200_000 // restored memberships of an organization
 	MaxTakings     = 100_000 // of an organization; likewise
 	MaxLossBatch   = 1000    // people whose memberships one command restores, or ends

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
+	"domicile/fsm/wire"
 )
 
 // feed is an organization's part of the change feed.
@@ -179,6 +180,36 @@ func (s *State) trimEvents(o *Organization) {
 		}
 		s.dropEvent(o, oldest)
 		o.feed.lost = oldest.Last()
+	}
+}
+
+// trimEvery is after how many commands the events of all organizations are added up.
+const trimEvery = 256
+
+// trimAllEvents drops the oldest events of the cluster while there are too many.
+func (s *State) trimAllEvents() {
+	if s.seq%trimEvery != 0 || s.level < wire.SeventhLevel {
+		return
+	}
+	_, each := s.settings.EventBounds()
+	excess := -each * directory.FullFeeds
+	for o := range s.Organizations() {
+		excess += o.feed.size
+	}
+	var oldest []*directory.EventRow
+	for row := range s.events.rows.All() {
+		if excess <= 0 || len(oldest) == 64*trimEvery { // in parts, if the bound was lowered
+			break
+		}
+		if row.Organization != "" && !row.Kind.Outlives() {
+			oldest, excess = append(oldest, row), excess-row.Size()
+		}
+	}
+	for _, row := range oldest {
+		if o, ok := s.Write(row.Organization); ok {
+			s.dropEvent(o, row)
+			o.feed.lost = row.Last()
+		}
 	}
 }
 

@@ -55,6 +55,7 @@ func (s *State) Begin(at directory.Time) {
 	sweep(s, grants, s.endGrant)
 	sweep(s, Invitations, s.endInvitation)
 	s.sweepEvents()
+	s.trimAllEvents()
 }
 
 // Overdue reports whether the time of something is over that applications hear of once the next entry sweeps it.
