@@ -106,8 +106,15 @@ func (m *membership) removed() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.since(m.self.ID) != 0)
 }
 
-// apart reports that this node was removed from its cluster and has no leader to follow any more.
-func (m *membership) apart() bool { return !m.leadership.current.Load().known() && m.removed() }
+// apart reports that this node was removed from its cluster and has no leader to follow any more. One that is still on its way out waits for
+// an election like the others: balancers may not have noticed yet.
+func (m *membership) apart() bool {
+	if m.leadership.current.Load().known() || !m.removed() {
+		return false
+	}
+	_, member := m.entry()
+	return !member || m.config.Now().Sub(m.removals.since(m.self.ID).UTC()) >= m.config.Timing.Leave
+}
 
 // wayBack says how a removed node becomes a member again.
 func (m *membership) wayBack() string {

@@ -118,6 +118,23 @@ func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
 	}
 }
 
+// A node on its way out answers through an election.
+func TestRemove_thenTheLeaderGoesToo(t *testing.T) {
+	c := clustertest.New(t, 5, clustertest.Options{})
+	c.WaitLevel()
+	load := newShrinkingLoad(t, c)
+	staying := c.Followers()[0]
+	for _, leaving := range []int{c.Followers()[1], c.Leader()} {
+		if err := c.Node(staying).Remove(t.Context(), c.Name(leaving), "operator"); err != nil {
+			t.Error(err)
+		}
+		time.Sleep(300 * time.Millisecond)
+	}
+	for i := range load.stop {
+		load.end(i)
+	}
+}
+
 // shrinkingLoad writes, takes away and reads through each node until it is told to leave that node alone.
 type shrinkingLoad struct {
 	stop []context.CancelFunc
