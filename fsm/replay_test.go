@@ -89,8 +89,8 @@ var replays = []replay{
 		"put_domain", "look_domain", "put_connection_5", "put_request_5", "step_request", "step_request_2", "step_request_3",
 	}},
 	{"replay_6_region", true, []string{"raise_level_6", "note_nodes", "remove_node", "allow_node", "end_quiet"}},
-	{"replay_7", false, []string{"raise_level_7", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "replace_user", "delete_user", "erase_user"}},
-	{"replay_7_move", false, []string{ // it leaves, and comes back
+	{"replay_7", true, []string{"raise_level_7", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "replace_user", "delete_user", "erase_user"}},
+	{"replay_7_move", true, []string{ // it leaves, and comes back
 		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3", "step_move_4", "drop_parts", "stage_part", "arrive",
 		"create_user", "put_connection", "reseal", "delete_organization",
 	}},

@@ -60,12 +60,13 @@ func (l label) check(id seal.Identity) error {
 // readLabel reads the first line of r, and nothing beyond. It returns the line too, for use as AAD.
 func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	line, err = readLine(r)
+	prefix := []byte("domicile " + kind + " ")
+	rest, ok := bytes.CutPrefix(line, prefix)
+	if !ok && !bytes.HasPrefix(prefix, line) { // wherever its first line ends
+		return label{}, nil, fmt.Errorf("%w: this is no %s file", seal.ErrNotAuthentic, kind)
+	}
 	if err != nil {
 		return label{}, nil, err
-	}
-	rest, ok := bytes.CutPrefix(line, []byte("domicile "+kind+" "))
-	if !ok {
-		return label{}, nil, fmt.Errorf("%w: this is no %s file", seal.ErrNotAuthentic, kind)
 	}
 	format, body, _ := strings.Cut(string(rest), " ")
 	if format != fmt.Sprint(labelFormat) {
@@ -85,15 +86,15 @@ func readLine(r io.Reader) ([]byte, error) {
 	for len(line) < maxLabelSize {
 		_, err := io.ReadFull(r, next[:])
 		if errors.Is(err, io.EOF) {
-			return nil, fmt.Errorf("%w: the first line is cut", seal.ErrNotAuthentic)
+			return line, fmt.Errorf("%w: the first line is cut", seal.ErrNotAuthentic)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the first line: %w", err)
+			return line, fmt.Errorf("read the first line: %w", err)
 		}
 		line = append(line, next[0])
 		if next[0] == '\n' {
 			return line, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: the first line is too long", seal.ErrNotAuthentic)
+	return line, fmt.Errorf("%w: the first line is too long", seal.ErrNotAuthentic)
 }

@@ -58,7 +58,7 @@ func TestLogs_ofAllOrganizations(t *testing.T) {
 		l.Must(directory.OrganizationID(id), &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: id}})
 	}
 	l.Must("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
-	want := []string{"audit.organization.created ", "audit.organization.created beta", "audit.organization.created ", "audit.organization.created acme", "audit.role.created "}
+	want := []string{"audit.organization.created ", "audit.organization.created beta", "audit.organization.created ", "audit.organization.created acme", "audit.role.changed "}
 	for _, size := range []int{1, 2, 100} {
 		var got []string
 		for page := (events.Page{More: true}); page.More; {
@@ -67,7 +67,7 @@ func TestLogs_ofAllOrganizations(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, event := range page.Events {
-				if strings.HasSuffix(event.Type, ".created") && event.Log != nil {
+				if event.Log != nil {
 					got = append(got, event.Type+" "+event.Organization)
 				}
 			}

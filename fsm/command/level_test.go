@@ -46,14 +46,14 @@ var closed = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
 }{
-	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet},
+	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal},
 	[]string{
 		"command.AckWebhook SixthLevel", "command.CreateUser FourthLevel", "command.OpenSession SecondLevel", "command.OpenSession ThirdLevel",
 		"command.OrganizationFields FifthLevel", "command.OrganizationFields SecondLevel", "command.PutApplication ThirdLevel",
 		"command.PutConnection SecondLevel", "command.PutConnection SixthLevel", "command.PutConnection ThirdLevel",
 		"command.PutConnectionRequest FourthLevel", "command.PutConnectionRequest SixthLevel", "command.PutConnectionRequest ThirdLevel",
 		"command.PutSettings FifthLevel", "command.PutSettings ThirdLevel", "command.RecordRefusals ThirdLevel", "command.RestoreLoss SixthLevel",
-		"command.noteFields ThirdLevel", "record.Application ThirdLevel", "record.AuditRow SixthLevel", "record.Connection SecondLevel",
+		"command.noteFields ThirdLevel", "record.Application ThirdLevel", "record.AuditRow SeventhLevel", "record.AuditRow SixthLevel", "record.Connection SecondLevel",
 		"record.Connection SixthLevel", "record.Connection ThirdLevel", "record.ConnectionRequest FourthLevel", "record.ConnectionRequest SixthLevel",
 		"record.ConnectionRequest ThirdLevel", "record.Grant SixthLevel", "record.Session SecondLevel", "record.Settings FifthLevel",
 		"record.Settings ThirdLevel", "record.SignIn ThirdLevel", "record.SyncRow ThirdLevel", "record.Webhook SixthLevel", "state.groupFields FourthLevel",

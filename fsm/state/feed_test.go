@@ -11,6 +11,7 @@ import (
 
 func TestEvents_ofAllOrganizations_bounded(t *testing.T) {
 	s := New(home)
+	s.level = wire.SixthLevel
 	_, each := s.settings.EventBounds()
 	nearlyFull := strings.Repeat("x", each-1000)
 	for i := range trimEvery {

@@ -22,6 +22,7 @@ import (
 
 // noFile says why an operation that shows something of an organization has no file in an export.
 var noFile = map[string]string{
+	api.Do.ExportAudit.ID:            "audit.json has its entries",
 	api.Do.GetUser.ID:                "users.json has all of it",
 	api.Do.GetSnapshot.ID:            "users.json and groups.json have what it tells of people",
 	api.Do.ListUserLinks.ID:          "links.json has them",

@@ -159,10 +159,11 @@ func TestMove_byFiles(t *testing.T) {
 		{"https://eu.example.com/scim/v2/" + id, http.MethodPost, "/scim/v2/" + id + "/Users", "not read"},
 		{"https://eu.example.com", http.MethodPost, api.OrganizationsPath + "/" + id + "/teams", "not read"},
 		{there, http.MethodGet, "/login/acme"}, {there, http.MethodGet, "/console/acme/people"},
-		{there, http.MethodPost, "/login/start", "email=P1@acme.example"}, {there, http.MethodPost, "/login/local/mail", "email=ivy@acme.example"},
+		{there, http.MethodPost, "/login/start", "email=P1@acme.example"}, {there, http.MethodPost, "/login/local/mail", "email=ivy@acme.example&organization=acme"},
 	} {
 		us.answers(http.StatusMisdirectedRequest, c[0], c[1], c[2], c[3])
 	}
+	us.answers(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail", "email=guest-elsewhere@acme.example")
 	us.run("org", "create", "acme")
 	us.run("user", "invite", "acme", "new@other.example")
 }
