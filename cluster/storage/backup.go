@@ -9,6 +9,8 @@ import (
 	"hash"
 	"io"
 	"iter"
+	"slices"
+	"strings"
 	"time"
 
 	"domicile/fsm"
@@ -42,12 +44,14 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 		return fmt.Errorf("write backup: the ledger is of region %q cluster %s, not of region %q cluster %s",
 			have.Region, have.Cluster, id.Region, id.Cluster)
 	}
+	older := slices.DeleteFunc(slices.Compact(view.SecretKeys()), func(id string) bool { return id == keyring.ActiveID() })
 	line := label{
 		Region:  id.Region,
 		Cluster: id.Cluster,
 		Seq:     view.Seq(),
 		Time:    time.UnixMicro(int64(view.At())).UTC().Format(time.RFC3339Nano),
 		Key:     keyring.ActiveID(),
+		Also:    strings.Join(older[:min(len(older), maxAlso)], " "),
 	}.line(labelBackup)
 	if _, err := w.Write(line); err != nil {
 		return fmt.Errorf("write backup: %w", err)
@@ -81,10 +85,10 @@ func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader
 	return reader, nil
 }
 
-// BackupKey returns the id of the key that a backup says it is sealed with.
-func BackupKey(r io.Reader) (string, error) {
+// BackupKeys returns the ids of the keys that a backup says it needs.
+func BackupKeys(r io.Reader) ([]string, error) {
 	found, _, err := readLabel(r, labelBackup)
-	return found.Key, err
+	return append(strings.Fields(found.Also), found.Key), err
 }
 
 // VerifyBackup proves that a backup of whatever region and cluster its first line names restores with the keys of a ring:

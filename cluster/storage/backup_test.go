@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -36,6 +37,19 @@ func backupOf(t *testing.T, view *state.View, ring *seal.Keyring) []byte {
 		t.Fatal(err)
 	}
 	return out.Bytes()
+}
+
+func TestBackupKeys_includeThoseOfSecrets(t *testing.T) {
+	old, s := seal.GenerateKeyring(), state.New(state.Identity{Region: ourID.Region, Cluster: ourID.Cluster})
+	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().In(ourID.Region, ourID.Cluster, ""), seal.NewSecret(marker))
+	if err != nil {
+		t.Fatal(err)
+	}
+	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Secret: secret})
+	ring := old.Rotate()
+	if keys, err := BackupKeys(bytes.NewReader(backupOf(t, s.Publish(), ring))); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
+		t.Errorf("%q, %v", keys, err)
+	}
 }
 
 func TestBackupRoundTrip(t *testing.T) {
@@ -108,7 +122,8 @@ func TestBackupRefusals(t *testing.T) {
 		"newer format":     {bytes.Replace(backup, []byte("backup 1 "), []byte("backup 2 "), 1), ring, ourID, nil, "a newer one"},
 		"a snapshot":       {bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, ourID, seal.ErrNotAuthentic, "no backup file"},
 		"an empty file":    {nil, ring, ourID, seal.ErrNotAuthentic, "cut"},
-		"something else":   {bytes.Repeat([]byte("x"), 5000), ring, ourID, seal.ErrNotAuthentic, "too long"},
+		"something else":   {bytes.Repeat([]byte("x"), 5000), ring, ourID, seal.ErrNotAuthentic, "no backup file"},
+		"an endless label": {bytes.Repeat([]byte("domicile backup "), 500), ring, ourID, seal.ErrNotAuthentic, "too long"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

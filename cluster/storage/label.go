@@ -14,6 +14,7 @@ import (
 const (
 	labelFormat  = 1
 	maxLabelSize = 1 << 10
+	maxAlso      = 64 // ids of keys that fit into a label
 )
 
 // Kinds of labelled files.
@@ -36,7 +37,8 @@ type label struct {
 	Term    uint64 `json:"term,omitempty"`
 	Seq     uint64 `json:"seq,omitempty"` // of the ledger; backups only, like the rest
 	Time    string `json:"time,omitempty"`
-	Key     string `json:"key,omitempty"` // id of the key that it was sealed with
+	Key     string `json:"key,omitempty"`  // id of the key that it was sealed with
+	Also    string `json:"also,omitempty"` // ids of other keys that secrets in it need
 }
 
 // line returns the label as a file's first line.

@@ -2,8 +2,14 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,7 +35,12 @@ func newPKIAuthorityCommand(out *cli.Output) *cobra.Command {
 		}
 		said := "added a CA"
 		if *finish {
+			before := trusted(*dir, authorities)
 			said = fmt.Sprint("older CAs dropped: ", authorities.DropOlder())
+			after := trusted(*dir, authorities)
+			if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
+				return fmt.Errorf("these certificates need the old CA: %s; renew them, or delete those that no node uses", strings.Join(old, ", "))
+			}
 			err = cli.WriteBytes(cmd.Context(), file, authorities.Encode())
 		} else {
 			err = addAuthority(cmd.Context(), *dir, authorities.Encode())
@@ -40,6 +51,20 @@ func newPKIAuthorityCommand(out *cli.Output) *cobra.Command {
 		return out.Done(cmd.OutOrStdout(), "%s; give %s to every node", said, file)
 	}
 	return cmd
+}
+
+// trusted lists the files in a directory that are valid certificates of nodes.
+func trusted(dir string, authorities *seal.Authorities) (names []string) {
+	files, _ := fs.Glob(os.DirFS(dir), "*.pem")
+	for _, name := range files {
+		text, _ := textfile.Read(filepath.Join(dir, name))
+		if block, _ := pem.Decode(text); block != nil {
+			if certificate, err := x509.ParseCertificate(block.Bytes); err == nil && authorities.Trust(certificate) == nil {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
 }
 
 // addAuthority needs no old key, so it also replaces one that is lost, and can be repeated if it is interrupted.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -71,12 +72,24 @@ func TestVerify_findsForgeries(t *testing.T) {
 
 func TestContinues(t *testing.T) {
 	r := chain("operator")
-	earlier, pruned := verified(t, r[:3]...), verified(t, r[3:]...)
-	if err := pruned.Continues(earlier); err != nil || pruned.Pruned != 3 {
-		t.Errorf("%+v: %v", pruned, err)
+	earlier, erased, invented := verified(t, r[:3]...), r[0].Without("ann@acme.example"), r[0].Without("ann@acme.example")
+	invented.Changes[0].Old = "bob@acme.example"
+	for want, rows := range map[string][]*directory.AuditRow{
+		"<nil>":              {erased, r[1], r[2], r[3]},
+		"1.0 has changed":    {invented, r[1], r[2]},
+		"has changed":        chain("somebody"),
+		"1.0 is gone":        r[1:],
+		"3.0 is gone":        r[:2],
+		"9.0 was put in":     {{Seq: 9}, r[0], r[1], r[2]},
+		"1.0 is there twice": {{Seq: 1}, r[0], r[1], r[2]},
+	} {
+		if err := verified(t, rows...).Continues(earlier, time.Now()); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
 	}
-	if verified(t, chain("somebody")...).Continues(earlier) == nil || verified(t, r[:2]...).Continues(earlier) == nil {
-		t.Error("a log that was rewritten, or cut short, passes")
+	earlier.Organization = ""
+	if err := new(Log).Continues(earlier, time.Now()); err != nil {
+		t.Errorf("a region's log whose rows have expired: %v", err)
 	}
 }
 
@@ -96,22 +109,27 @@ func TestVerify_ledger(t *testing.T) {
 	}})
 	before := verified(t, rows()...)
 	l.Must("acme", &command.DeleteUser{ID: "ann", Erase: true})
-	if log := verified(t, rows()...); log.Unchained != 1 || log.Erased == 0 || log.Continues(before) != nil || bytes.Contains(fileOf(t, rows()...), []byte(ann)) {
+	if log := verified(t, rows()...); log.Unchained != 1 || log.Erased == 0 || log.Continues(before, l.Now()) != nil || bytes.Contains(fileOf(t, rows()...), []byte(ann)) {
 		t.Errorf("%+v:\n%s", log, fileOf(t, rows()...))
 	}
 	for i := range directory.MaxAuditRows + 5 {
+		if i == 100 {
+			before = verified(t, rows()...)
+		}
 		l.Must("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: fmt.Sprint(i)}})
 	}
-	if log := verified(t, rows()...); log.Pruned < 5 {
+	if log := verified(t, rows()...); log.Pruned < 5 || log.Continues(before, l.Now()) != nil {
 		t.Errorf("%d rows were pruned", log.Pruned)
 	}
 }
 
 func FuzzVerify(f *testing.F) {
-	f.Add(fileOf(f, chain("operator")...))
+	file := fileOf(f, chain("operator")...)
+	f.Add(file)
+	earlier, _ := Verify(file)
 	f.Fuzz(func(t *testing.T, file []byte) {
-		if log, err := Verify(file); err == nil && log.Continues(log) != nil {
-			t.Error("a log does not continue itself")
+		if log, err := Verify(file); err == nil && log.Continues(earlier, time.Now()) == nil && log.rows[0].Hash() != earlier.rows[0].Hash() {
+			t.Error("another log passes as the same")
 		}
 	})
 }

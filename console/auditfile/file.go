@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
 	"time"
 
@@ -107,6 +106,7 @@ type Log struct {
 	Pruned       uint64 `json:"pruned"`    // rows before the first ones
 
 	chains [directory.AuditChains][]*directory.AuditRow
+	rows   []*directory.AuditRow
 }
 
 // Verify reads a file, and says where a row was changed, removed, added or moved.
@@ -132,6 +132,7 @@ func (log *Log) add(text []byte) error {
 		return errors.New("is damaged")
 	}
 	row := l.row()
+	log.rows = append(log.rows, row)
 	switch chain := log.chains[row.Chain()]; {
 	case l.Number == 0 && log.Unchained == log.Rows:
 		log.Unchained++
@@ -147,26 +148,6 @@ func (log *Log) add(text []byte) error {
 	for _, value := range row.Values {
 		if value.Erased {
 			log.Erased++
-		}
-	}
-	return nil
-}
-
-// Continues checks that a log has not been rewritten since an earlier export: the last row of each chain then is part of it now.
-func (log *Log) Continues(earlier *Log) error {
-	if log.Organization != earlier.Organization {
-		return errors.New("the earlier export is of another log")
-	}
-	for chain, rows := range earlier.chains {
-		if len(rows) == 0 {
-			continue
-		}
-		last := rows[len(rows)-1]
-		hash := last.Hash()
-		if !slices.ContainsFunc(log.chains[chain], func(row *directory.AuditRow) bool {
-			return row.Previous == hash || row.Seq == last.Seq && row.Hash() == hash
-		}) {
-			return fmt.Errorf("it does not continue row %s of the earlier export: the log was rewritten or restored, or that row is pruned by now", directory.Pair(last.Seq, last.Ordinal))
 		}
 	}
 	return nil

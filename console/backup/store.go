@@ -17,8 +17,8 @@ type Store struct {
 	Identity seal.Identity
 	// Open returns the ledger that a backup holds. Only at the end of it is it known to be whole.
 	Open func(io.Reader) (io.Reader, error)
-	// KeyOf returns the id of the key that a backup needs.
-	KeyOf func(io.Reader) (string, error)
+	// KeysOf returns the ids of the keys that a backup needs.
+	KeysOf func(io.Reader) ([]string, error)
 }
 
 // List returns the backups of the region, the newest first.
@@ -48,14 +48,14 @@ func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) erro
 	return err
 }
 
-// Key returns the id of the key that a backup needs.
-func (s *Store) Key(ctx context.Context, name string) (string, error) {
+// Keys returns the ids of the keys that a backup needs.
+func (s *Store) Keys(ctx context.Context, name string) ([]string, error) {
 	file, err := s.Place.Open(ctx, name)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer file.Close()
-	return s.KeyOf(file)
+	return s.KeysOf(file)
 }
 
 // Take writes a backup. A Close without an error says that it is good.

@@ -23,7 +23,7 @@ type kept struct {
 	unknown []string
 }
 
-// backups asks each backup for its key. A mount that hangs ignores contexts, so that is done on the side.
+// backups asks each backup for its keys. A mount that hangs ignores contexts, so that is done on the side.
 func (s *Service) backups(ctx context.Context) kept {
 	if s.Backups == nil {
 		return kept{}
@@ -39,8 +39,8 @@ func (s *Service) backups(ctx context.Context) kept {
 		}
 		for _, file := range files {
 			k.list = append(k.list, api.Backup(file))
-			if key, err := s.Backups.Key(ctx, file.Name); err == nil {
-				k.keys = append(k.keys, key)
+			if keys, err := s.Backups.Keys(ctx, file.Name); err == nil {
+				k.keys = append(k.keys, keys...)
 			} else {
 				k.unknown = append(k.unknown, file.Name)
 			}
@@ -53,19 +53,6 @@ func (s *Service) backups(ctx context.Context) kept {
 	case <-ctx.Done():
 		return silent
 	}
-}
-
-// owners lists who has secrets: the region, and each organization, also one that has left a webhook behind.
-func owners(view *state.View) []directory.OrganizationID {
-	all := []directory.OrganizationID{""}
-	for o := range view.Organizations() {
-		all = append(all, o.Record().ID)
-	}
-	for webhook := range view.Webhooks() {
-		all = append(all, webhook.Organization)
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }
 
 func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
@@ -86,10 +73,11 @@ func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
 			ring.Unknown = append(ring.Unknown, node.Node)
 		}
 	}
-	for _, owner := range owners(view) {
-		for _, secret := range view.Secrets(owner) {
-			key(secret.Sealed.KeyID()).Secrets++
-		}
+	for _, id := range view.SecretKeys() {
+		key(id).Secrets++
+	}
+	if view.Frozen() > 0 {
+		ring.Unknown = append(ring.Unknown, "a move that waits for its receipt")
 	}
 	for _, id := range backups.keys {
 		key(id).Backups++
@@ -112,7 +100,7 @@ func (s *Service) reseal(ctx context.Context, at api.At, none api.None) (api.Key
 	if err != nil {
 		return api.Keyring{}, err
 	}
-	for _, owner := range owners(view) {
+	for _, owner := range view.SecretOwners() {
 		if p := s.resealed(view, owner); len(p.Secrets) > 0 {
 			if _, err := s.Put(ctx, command.Command{Organization: owner, Actor: at.Actor, Payload: p}); err != nil {
 				return api.Keyring{}, err

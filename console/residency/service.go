@@ -53,11 +53,12 @@ func (s *Service) report(ctx context.Context, _ api.At, _ api.None) (api.Residen
 	}
 	r := api.Residency{Region: s.Region.ID, Name: s.Region.Name, Cluster: view.Identity().Cluster, Organizations: view.OrganizationCount(), Nodes: s.nodes(ctx)}
 	kept := s.backups(ctx)
-	r.Backups, r.Keyring = kept.list, usage(view, r.Nodes, kept)
+	r.At, r.Backups, r.Keyring = time.Now().UTC(), kept.list, usage(view, r.Nodes, kept)
 	for key := range view.KeysOf("") {
 		if !key.Expired(view.At()) {
 			r.Administrators = append(r.Administrators, api.RegionAdmin{
 				ID: string(key.ID), Name: key.Name, Rights: key.Rights, LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
+				Organizations: ledger.Each(key.Organizations, func(id directory.OrganizationID) string { return string(id) }),
 			})
 		}
 	}

@@ -29,7 +29,9 @@ type page struct{ bytes.Buffer }
 
 func textOf(r *api.Residency) []byte {
 	var p page
-	p.table(api.ResidencyTitle, [][]any{{"region", r.Region + ", " + r.Name}, {"cluster", r.Cluster}, {"organizations", r.Organizations}, {"nodes", len(r.Nodes)}})
+	p.table(api.ResidencyTitle, [][]any{
+		{"as of", r.At}, {"region", r.Region + ", " + r.Name}, {"cluster", r.Cluster}, {"organizations", r.Organizations}, {"nodes", len(r.Nodes)},
+	})
 	for _, node := range r.Nodes {
 		p.node(&node)
 	}
@@ -39,9 +41,9 @@ func textOf(r *api.Residency) []byte {
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
 	p.table("Nodes and backups that could not be checked", ledger.Each(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
 	p.table("Who administers the region, besides those who have the operator's token", ledger.Each(r.Administrators, func(a api.RegionAdmin) []any {
-		return []any{a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"), a.LastUsed, a.LastIP}
-	}), "KEY", "NAME", "RIGHTS", "LAST USED", "FROM")
-	p.table("Data that people carried out or in", ledger.Each(r.Transfers, func(t api.Transfer) []any {
+		return []any{a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"), cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP}
+	}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")
+	p.table("Backups and archives that people carried out or in, within the last year", ledger.Each(r.Transfers, func(t api.Transfer) []any {
 		return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
 	}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
 	p.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")

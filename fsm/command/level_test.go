@@ -98,7 +98,7 @@ func closedAppends(t *testing.T) []string {
 					continue
 				}
 				ast.Inspect(function, func(n ast.Node) bool {
-					if level := laterLevel(n); level != "" && level != "SeventhLevel" {
+					if level := laterLevel(n); level != "" && level != "EighthLevel" {
 						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, subject(function), level))
 					}
 					return true

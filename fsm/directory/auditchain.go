@@ -3,6 +3,7 @@ package directory
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -101,4 +102,14 @@ func (r *AuditRow) keepHash(before *AuditRow) {
 			r.Values[i] = AuditValue{Erased: true, Bytes: r.Values[i].digest(*was)}
 		}
 	}
+}
+
+// Repeats reports whether a row says what it said before, but for what was erased. Its hash cannot tell: it does not cover what an erasure leaves.
+func (r *AuditRow) Repeats(before *AuditRow) bool {
+	return r.At == before.At && r.Actor == before.Actor && r.Event == before.Event && r.Organization == before.Organization &&
+		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&
+		slices.EqualFunc(r.texts(), before.texts(), func(now, was *string) bool {
+			return *now == "" && now != &r.Subject && now != &r.Detail && strings.HasPrefix(r.Event, "user.") ||
+				slices.EqualFunc(strings.FieldsFunc(*now, partsWords), strings.FieldsFunc(*was, partsWords), func(a, b string) bool { return a == b || a == Erased })
+		})
 }

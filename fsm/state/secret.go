@@ -21,6 +21,30 @@ func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret
 	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
 }
 
+// SecretOwners lists who may have secrets: the region, and each organization, also one that has left a webhook behind.
+func (t *tables) SecretOwners() []directory.OrganizationID {
+	all := []directory.OrganizationID{""}
+	for o := range t.Organizations() {
+		all = append(all, o.record.ID)
+	}
+	for webhook := range t.Webhooks() {
+		all = append(all, webhook.Organization)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// SecretKeys has for each secret the id of its key, sorted.
+func (t *tables) SecretKeys() (ids []string) {
+	for _, owner := range t.SecretOwners() {
+		for _, secret := range t.Secrets(owner) {
+			ids = append(ids, secret.Sealed.KeyID())
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // Reseal exchanges sealed secrets of an owner for others that say the same, so versions stay.
 func (s *State) Reseal(owner directory.OrganizationID, by []directory.Resealed) {
 	for table := range tablesIn(regionParts) {

@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // MoveOperations take an organization to another cluster. The first ones are for the cluster that it leaves, the others for the one where it arrives.
 type MoveOperations struct {
@@ -45,6 +48,9 @@ type MoveTask struct {
 	Value  string `json:"value,omitempty" doc:"The new address, or what it is about."`
 	Before bool   `json:"before,omitempty" doc:"It has to be done before the move."`
 }
+
+// IsAddress reports whether the value is something to enter, and not a name.
+func (t MoveTask) IsAddress() bool { return strings.Contains(t.Value, "://") }
 
 // MoveConsent names what an owner consents to.
 type MoveConsent struct {

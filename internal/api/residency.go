@@ -15,6 +15,7 @@ const ResidencyTitle = "Data residency report"
 
 // Residency is what an auditor wants to know of a cluster.
 type Residency struct {
+	At             time.Time     `json:"created_at"`
 	Region         string        `json:"region"`
 	Name           string        `json:"name"`
 	Cluster        string        `json:"cluster"`
@@ -64,11 +65,12 @@ type Called struct {
 
 // RegionAdmin is a key that acts for the operator.
 type RegionAdmin struct {
-	ID       string     `json:"id"`
-	Name     string     `json:"name"`
-	Rights   []string   `json:"rights" doc:"None: all."`
-	LastUsed *time.Time `json:"last_used_at"`
-	LastIP   string     `json:"last_ip"`
+	ID            string     `json:"id"`
+	Name          string     `json:"name"`
+	Rights        []string   `json:"rights" doc:"None: all."`
+	Organizations []string   `json:"organizations" doc:"Those that it is limited to; none: all."`
+	LastUsed      *time.Time `json:"last_used_at"`
+	LastIP        string     `json:"last_ip"`
 }
 
 // Transfer is a time when data was carried out of the cluster, or into it.

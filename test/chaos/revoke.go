@@ -26,7 +26,7 @@ func returnRevoked(ctx context.Context, t *trial) error {
 	honest, unread := os.ReadFile(file)
 	ca, err := os.ReadFile(r.PKI("ca.pem"))
 	err = errors.Join(unread, err, os.WriteFile(stolen, ca, 0o600), os.WriteFile(file, []byte(strings.ReplaceAll(string(honest), r.PKI("ca.pem"), stolen)), 0o600),
-		region.Run(ctx, r.Binary, "pki", "revoke", r.PKI(node.Name+".pem"), "--dir", r.PKI("")), rest(ctx, 4*time.Second))
+		region.Run(ctx, r.Binary, "pki", "revoke", "--yes", r.PKI(node.Name+".pem"), "--dir", r.PKI("")), rest(ctx, 4*time.Second))
 	if err != nil {
 		return err
 	}

@@ -45,6 +45,7 @@ func TestRotateAuthority(t *testing.T) {
 	}
 	succeed(t, operate(t, w.Region, w.Nodes[0], "backup", "create", "--out", backup))
 	pki("rotate-ca")
+	fail(t, region.Run(t.Context(), binary, "pki", "rotate-ca", "--finish", "--dir", w.PKI("")), "us-1.pem, us-2.pem, us-3.pem")
 	for _, node := range w.Nodes {
 		pki("node", "--replace", "--node", node.Name, "--host", "127.0.0.1")
 		w.provision(t, node, person("before-"+node.Name, "Before"))

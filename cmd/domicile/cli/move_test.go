@@ -225,5 +225,5 @@ func TestOrgRestore_everything(t *testing.T) {
 
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
-	sameFiles(t, s.exported(), withLogs, "")
+	sameFiles(t, s.exported(), withLogs, `"cursor": .*`) // receivers are told to read a snapshot
 }

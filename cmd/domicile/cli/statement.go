@@ -17,8 +17,8 @@ import (
 func newResidencyCommand() *cobra.Command {
 	t := new(target)
 	report := saving(t, "report", api.Do.SaveResidency.Row, "Write a signed report of nodes, volumes, backups, keys, destinations and administrators")
-	verify := verifying("Check the signature of a report, without a running region", func(cmd *cobra.Command, read statements, file string) error {
-		s, err := read(file)
+	verify := verifying("Check the signature of a report, without a running region", func(cmd *cobra.Command, ca, file string) error {
+		s, err := readStatement(cmd, ca, file)
 		if err != nil {
 			return err
 		}
@@ -37,18 +37,21 @@ func newAuditExportCommand(t *target) *cobra.Command {
 }
 
 func newAuditVerifyCommand(t *target) *cobra.Command {
-	var after string
-	cmd := verifying("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, read statements, file string) error {
-		s, log, err := read.auditLog(file)
+	var after, afterCA string
+	cmd := verifying("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, ca, file string) error {
+		s, log, err := readAuditLog(cmd, ca, file)
 		if err != nil {
 			return err
 		}
 		if after != "" {
-			_, earlier, err := read.auditLog(after)
+			then, earlier, err := readAuditLog(cmd, cmp.Or(afterCA, ca), after)
 			if err != nil {
 				return err
 			}
-			if err := log.Continues(earlier); err != nil {
+			if then.At.After(s.At) {
+				return Usagef("--after names the newer of the two exports")
+			}
+			if err := log.Continues(earlier, s.At); err != nil {
 				return fmt.Errorf("%s: %w", file, err)
 			}
 		}
@@ -59,6 +62,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 		}})
 	})
 	cmd.Flags().StringVar(&after, "after", "", "an earlier export `file`: also prove that the log was not rewritten since")
+	cmd.Flags().StringVar(&afterCA, "after-ca", "", "the CA `file` of the earlier export, if the CA was replaced or the organization has moved since")
 	return cmd
 }
 
@@ -85,45 +89,43 @@ func saving(t *target, verb string, o api.Row, short string) *cobra.Command {
 	return cmd
 }
 
-// statements reads a file that a node has signed.
-type statements func(file string) (seal.Statement, error)
-
 // maxStatement is above the largest audit log.
 const maxStatement = 1 << 30
 
 // verifying is a command that checks a signed file against a region's CA.
-func verifying(short string, run func(cmd *cobra.Command, read statements, file string) error) *cobra.Command {
+func verifying(short string, run func(cmd *cobra.Command, ca, file string) error) *cobra.Command {
 	cmd := &cobra.Command{Use: "verify FILE", Short: short, Args: Arguments(cobra.ExactArgs(1))}
 	ca := cmd.Flags().String("ca", "ca.pem", "the region's CA `file`, which the operator gives you")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		authorities, err := seal.LoadAuthorities(*ca)
-		if err != nil {
-			return fmt.Errorf("--ca: %w", err)
-		}
-		return run(cmd, func(file string) (s seal.Statement, err error) {
-			f, err := openOr(file, cmd.InOrStdin())
-			if err != nil {
-				return s, err
-			}
-			defer f.Close()
-			text, err := io.ReadAll(io.LimitReader(f, maxStatement))
-			if err == nil {
-				text, err = textfile.Decode(text)
-			}
-			if err == nil {
-				s, err = authorities.Verify(text)
-			}
-			if err != nil {
-				return s, fmt.Errorf("%s: %w", file, err)
-			}
-			return s, nil
-		}, args[0])
-	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, *ca, args[0]) }
 	return cmd
 }
 
-func (read statements) auditLog(file string) (seal.Statement, *auditfile.Log, error) {
-	s, err := read(file)
+// readStatement reads a file that a node has signed.
+func readStatement(cmd *cobra.Command, ca, file string) (s seal.Statement, err error) {
+	authorities, err := seal.LoadAuthorities(ca)
+	if err != nil {
+		return s, fmt.Errorf("read the CA: %w", err)
+	}
+	f, err := openOr(file, cmd.InOrStdin())
+	if err != nil {
+		return s, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxStatement))
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
+	if err == nil {
+		s, err = authorities.Verify(text)
+	}
+	if err != nil {
+		return s, fmt.Errorf("%s: %w", file, err)
+	}
+	return s, nil
+}
+
+func readAuditLog(cmd *cobra.Command, ca, file string) (seal.Statement, *auditfile.Log, error) {
+	s, err := readStatement(cmd, ca, file)
 	if err != nil {
 		return s, nil, err
 	}

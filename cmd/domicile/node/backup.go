@@ -25,7 +25,7 @@ func backupStore(cfg config.Config, k keys) (*backup.Store, error) {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
 	identity := k.credentials.Identity()
-	return &backup.Store{Place: place, Identity: identity, KeyOf: storage.BackupKey, Open: func(r io.Reader) (io.Reader, error) {
+	return &backup.Store{Place: place, Identity: identity, KeysOf: storage.BackupKeys, Open: func(r io.Reader) (io.Reader, error) {
 		return storage.ReadBackup(r, k.keyring, identity)
 	}}, nil
 }
