@@ -64,7 +64,8 @@ test: browser strace promtool lint ## all tests: units, rules of the tree, SCIM 
 race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a member's entry without its lock while the member's address changes (updateLastAppended); make test runs that test.
 race: ## the concurrent packages under the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^TestSurroundings05_nodesMove$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/move ./console/recovery ./console/webhook ./httpapi/...
+	$(GO) test -race -count=1 -timeout 20m -skip '^TestSurroundings05_nodesMove$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/move ./console/recovery ./console/webhook ./httpapi/limit
+	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
 lint: ## formatting, vet and staticcheck, of every module
