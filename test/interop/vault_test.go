@@ -20,7 +20,7 @@ func TestKeyring_vault(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	addresses, err := port.Free(1)
+	addresses, err := port.Free(2) // Vault takes the next port too
 	check(err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
 	t.Setenv("VAULT_TOKEN", "of-this-run")

@@ -113,7 +113,7 @@ func resolve(t *testing.T, at *url.URL, reference string) string {
 // form reads the first form of a page that asks for something, filled.
 func (v *visitor) form(body string) (action string, fields url.Values, ok bool) {
 	found := formTag.FindStringSubmatch(body)
-	if found == nil {
+	if found == nil || attributes(found[1])["action"] == "/language" { // every page has that one
 		return "", nil, false
 	}
 	fields, asked := url.Values{}, v.eager
