@@ -123,7 +123,10 @@ func TestAttack41_oddAnswers(t *testing.T) {
 	m := newMole(t)
 	way := &scale{usual: m.parts.Providers.HTTP().Transport}
 	m.parts.SignIn = &http.Client{Transport: way}
-	hurried := egress.New(egress.Config{AllowLoopback: true, RootCAs: m.roots, HeaderTimeout: 250 * time.Millisecond, TotalTimeout: 500 * time.Millisecond, Last: egresstest.Loopback(t)})
+	hurried := egress.New(egress.Config{
+		AllowLoopback: true, RootCAs: m.roots, HeaderTimeout: 250 * time.Millisecond, TotalTimeout: 500 * time.Millisecond,
+		Resolver: m.dns.Resolver(), Last: egresstest.Loopback(t),
+	})
 	m.each(t, func(t *testing.T, c call) {
 		for _, odd := range oddities() {
 			m.fresh()

@@ -181,7 +181,7 @@ func TestAttack39_registrationByRedirect(t *testing.T) {
 	m, bell := newMole(t), newBell(t)
 	o := newOffice(t)
 	e := o.estate("acme")
-	o.reach(egress.Config{AllowLoopback: true, RootCAs: m.roots})
+	o.reach(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
 	for _, inside := range bell.insides() {
 		m.set(func() { m.moved["/.well-known/openid-configuration"] = "https://" + inside + "/latest/meta-data/" })
 		for _, a := range e.registrations(m.issuer) {
@@ -215,7 +215,7 @@ func TestAttack58_wholeWay(t *testing.T) {
 	papers := m.badPapers(t)
 	o := newOffice(t)
 	e := o.estate("acme")
-	o.reach(egress.Config{AllowLoopback: true, RootCAs: m.roots})
+	o.reach(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
 	for name, certificate := range papers {
 		host := name + ".acme.example"
 		m.set(func() { m.papers[host] = certificate })

@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -16,6 +17,7 @@ import (
 // reach gives the office another way out. What is in the ledger stays.
 func (o *office) reach(cfg egress.Config) {
 	o.t.Helper()
+	cfg.Resolver = cmp.Or(cfg.Resolver, o.dns.Resolver())
 	cfg.Last = egresstest.Loopback(o.t, nobody)
 	o.parts.Providers = egress.New(cfg)
 	o.renew(1)
@@ -45,7 +47,6 @@ const nobody = "3000::1"
 func TestAttack40_rebindingAtRegistration(t *testing.T) {
 	o := newOffice(t)
 	e, bell := o.estate("acme"), newBell(t)
-	useDNS(t, o.dns)
 	o.reach(egress.Config{AllowPorts: []uint16{bell.number}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
 	const host = "idp.rebind.example"
 	authority := "https://" + host + ":" + bell.port
@@ -98,7 +99,6 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 func TestAttack38_authorities(t *testing.T) {
 	o := newOffice(t)
 	e, bell := o.estate("acme"), newBell(t)
-	useDNS(t, o.dns)
 	o.dns.SetAddresses("localhost", addresses("127.0.0.1"))
 	o.dns.SetAddresses("metadata.acme.example", addresses("0.0.0.0"))
 	for name, cfg := range map[string]egress.Config{

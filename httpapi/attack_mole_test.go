@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -27,21 +26,10 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/egress/dnstest"
 	"domicile/internal/seal"
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
 )
-
-// useDNS makes a server the name service of this process until the test ends.
-func useDNS(t *testing.T, server *dnstest.Server) {
-	t.Helper()
-	before := net.DefaultResolver
-	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, server.Address)
-	}}
-	t.Cleanup(func() { net.DefaultResolver = before })
-}
 
 // addresses parses addresses.
 func addresses(texts ...string) []netip.Addr {
@@ -117,7 +105,6 @@ func (b *bell) insides() []string {
 type mole struct {
 	*world
 	*tenant
-	dns    *dnstest.Server
 	port   string
 	issuer string
 	key    *ecdsa.PrivateKey
@@ -142,9 +129,8 @@ const moleHost = "idp.acme.example"
 func newMole(t *testing.T) *mole {
 	t.Helper()
 	w := newWorld(t, false)
-	m := &mole{world: w, tenant: &tenant{world: w, id: "acme", slug: "acme", connection: "mole"}, dns: dnstest.New(t), notary: newNotary(t)}
+	m := &mole{world: w, tenant: &tenant{world: w, id: "acme", slug: "acme", connection: "mole"}, notary: newNotary(t)}
 	m.key = newKey(t)
-	useDNS(t, m.dns)
 	m.dns.SetAddresses(moleHost, addresses("127.0.0.1"))
 	w.roots.AddCert(m.notary.certificate)
 

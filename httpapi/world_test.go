@@ -75,7 +75,7 @@ func newWorldOver(t testing.TB, ledger *fsmtest.Ledger, dev bool) *world {
 	}
 	t.Cleanup(w.server.Close)
 	w.parts = servicestest.Parts(t, ledger, w.dns)
-	w.parts.Providers = egress.New(egress.Config{AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Last: egresstest.Loopback(t)})
+	w.parts.Providers = egress.New(egress.Config{AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Resolver: w.dns.Resolver(), Last: egresstest.Loopback(t)})
 	w.parts.Operator, w.parts.Dev, w.parts.Mail, w.parts.Phone = w.crew, dev, w.deliver, &w.telephones
 	w.parts.Logger = slog.New(slog.NewJSONHandler(w.logs, nil))
 	w.parts.Ready = func() error {

@@ -50,7 +50,8 @@ type Config struct {
 
 	UserAgent string // says who calls; empty = "Domicile"
 
-	Last func(netip.AddrPort) error // tests: asked after the guard, before a connection is opened; nil = nobody is
+	Resolver *net.Resolver              // tests: finds the addresses of hosts; nil = the process's
+	Last     func(netip.AddrPort) error // tests: asked after the guard, before a connection is opened; nil = nobody is
 }
 
 // Client is the guarded way out. Safe for concurrent use; make one and share
@@ -72,7 +73,7 @@ func New(cfg Config) *Client {
 	cfg.UserAgent = cmp.Or(cfg.UserAgent, defaultAgent)
 
 	c := &Client{cfg: cfg, addresses: newAddressBook()}
-	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.control}
+	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.control, Resolver: cfg.Resolver}
 	c.transport = &http.Transport{
 		Proxy:                  nil, // never from the environment
 		DialContext:            c.dial,

@@ -99,8 +99,8 @@ func TestAttack38_refusals(t *testing.T) {
 	names := fakeDNS(t, func() net.IP { return net.IPv4(127, 0, 0, 1) })
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
+			tt.cfg.Resolver = names
 			c := open(t, tt.cfg)
-			c.dialer.Resolver = names
 			var v any
 			err := c.Permits(t.Context(), tt.url) // what is nobody's here is judged, and not called
 			if strings.Contains(tt.url, port) || err == nil {
@@ -360,8 +360,7 @@ func TestAttack40_rebinding(t *testing.T) {
 	url := serve(t, func(http.ResponseWriter, *http.Request) { reached.Add(1) })
 	port := url[strings.LastIndexByte(url, ':'):]
 
-	c := open(t, Config{AllowHTTP: true})
-	c.dialer.Resolver = resolver
+	c := open(t, Config{AllowHTTP: true, Resolver: resolver})
 	first, err := resolver.LookupIP(t.Context(), "ip4", "idp.example.")
 	if err != nil || first[0].IsLoopback() {
 		t.Fatalf("first lookup = %v, %v", first, err)

@@ -1,6 +1,7 @@
 package dnstest
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -99,6 +100,13 @@ func Listen(address string) (*Server, error) {
 func (s *Server) Close() {
 	_, _ = s.packets.Close(), s.stream.Close()
 	s.work.Wait()
+}
+
+// Resolver asks this server and no other.
+func (s *Server) Resolver() *net.Resolver {
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, s.Address)
+	}}
 }
 
 // Set gives a name its TXT records; each one is cut into strings of at most 255 bytes. None takes them away.
