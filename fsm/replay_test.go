@@ -94,6 +94,7 @@ var replays = []replay{
 		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3", "step_move_4", "drop_parts", "stage_part", "arrive",
 		"create_user", "put_connection", "reseal", "delete_organization",
 	}},
+	{"replay_8", false, []string{"raise_level_8"}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }

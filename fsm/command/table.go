@@ -16,10 +16,11 @@ const (
 	SixthLevel  = wire.SixthLevel
 
 	SeventhLevel = wire.SeventhLevel
+	EighthLevel  = wire.EighthLevel
 )
 
 // MaxLevel is the newest level that this binary can apply. A node stops at an entry or snapshot above it.
-const MaxLevel = SeventhLevel
+const MaxLevel = EighthLevel
 
 // row describes one kind.
 type row struct {

@@ -11,4 +11,5 @@ const (
 	SixthLevel  = 6 // v0.6: values in the audit log, that of the region, removed nodes, restored regions, how access was lost, names of connections
 
 	SeventhLevel = 7 // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
+	EighthLevel  = 8 // v0.9: reference ids, attributes, brands, imports, and what applications choose about their tokens
 )
