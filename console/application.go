@@ -16,8 +16,10 @@ import (
 
 // showApplication returns everything but the secret.
 func (s *Service) showApplication(a *directory.Application) api.Application {
+	fields := api.ApplicationFields(a.ApplicationFields)
+	fields.Algorithm = a.KeyUse().Algorithm()
 	return api.Application{
-		ID: string(a.ID), ApplicationFields: api.ApplicationFields(a.ApplicationFields), Public: a.Public(), Rotating: a.Rotating(), Issuer: s.deps.Region.URL + directory.PathIssuer,
+		ID: string(a.ID), ApplicationFields: fields, Public: a.Public(), Rotating: a.Rotating(), Issuer: s.deps.Region.URL + directory.PathIssuer,
 		Created: a.Created.UTC(), Modified: a.Modified.UTC(),
 	}
 }
@@ -26,6 +28,9 @@ func (s *Service) showApplication(a *directory.Application) api.Application {
 func chooseForApplication(a *directory.Application, in *api.ApplicationFields) error {
 	a.ApplicationFields = directory.ApplicationFields(*in)
 	a.Name, a.Description = strings.TrimSpace(a.Name), strings.TrimSpace(a.Description)
+	if a.Algorithm == directory.AlgorithmEC {
+		a.Algorithm = "" // as older releases write it
+	}
 	return cmp.Or(directory.ValidateText("name", a.Name), directory.ValidateText("description", a.Description), a.Validate())
 }
 
@@ -33,12 +38,12 @@ func chooseForApplication(a *directory.Application, in *api.ApplicationFields) e
 // again; a public one has none. Errors: KindInvalid with the field; KindTooLarge when there are too many.
 func (s *Service) createApplication(ctx context.Context, at api.At, in api.NewApplication) (api.CreatedApplication, error) {
 	a := &directory.Application{ID: directory.ApplicationID(s.deps.NewID())}
-	if err := chooseForApplication(a, &in.ApplicationFields); err != nil {
-		return api.CreatedApplication{}, err
-	}
 	var secret seal.Secret
 	if !in.Public {
 		secret, a.SecretHash = s.mintApplicationSecret()
+	}
+	if err := chooseForApplication(a, &in.ApplicationFields); err != nil {
+		return api.CreatedApplication{}, err
 	}
 	if err := s.putApplication(ctx, at, a); err != nil {
 		return api.CreatedApplication{}, err

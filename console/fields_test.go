@@ -19,6 +19,7 @@ func TestFields_areKept(t *testing.T) {
 	app := api.ApplicationFields{
 		Name: "Billing", RedirectURIs: []string{"https://billing.example/callback"}, LogoutURIs: []string{"https://billing.example/"},
 		BackChannelURI: "https://billing.example/logout", InitiateURI: "https://billing.example/login", Default: true, Description: "Invoices",
+		Algorithm: "RS256", RefreshTokens: true, Attributes: []string{"title"},
 	}
 	org := api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, Profile: "strict", SCIM: "active",

@@ -99,6 +99,7 @@ var table = map[command.Kind]applyFunc{
 	command.KindOpenLocalSession:        in(openLocalSession),
 	command.KindDeleteLink:              in(deleteLink),
 	command.KindJoinSession:             in(joinSession),
+	command.KindRotateRefresh:           in(rotateRefresh),
 	command.KindAckMessages:             on(ackMessages),
 	command.KindRemindSecret:            in(remindSecret),
 	command.KindRecordRefusals:          in(recordRefusals),

@@ -227,6 +227,7 @@ func applicationValues(a *directory.Application) []value {
 		text("name", a.Name), list("redirect_uris", a.RedirectURIs), list("post_logout_redirect_uris", a.LogoutURIs),
 		text("backchannel_logout_uri", a.BackChannelURI), text("initiate_login_uri", a.InitiateURI), truth("default", a.Default),
 		text("description", a.Description), secret("client_secret", string(a.SecretHash[:])),
+		text("id_token_signed_response_alg", a.Algorithm), truth("refresh_tokens", a.RefreshTokens), list("attributes", a.Attributes),
 	}
 }
 

@@ -247,8 +247,32 @@ func joinSession(tx *applying, o *state.Organization, p *command.JoinSession) (c
 		if over := len(next.Applications) - directory.MaxSessionApplications; over > 0 {
 			next.Applications = next.Applications[over:]
 		}
-		state.Sessions.Put(o, &next)
+		session = &next
+		state.Sessions.Put(o, session)
 	}
+	if p.Chain {
+		state.Sessions.Put(o, session.WithChain(directory.RefreshChain{ID: tx.seq, Application: application.ID}))
+	}
+	return tx.changed(session.Created), nil
+}
+
+func rotateRefresh(tx *applying, o *state.Organization, p *command.RotateRefresh) (command.Result, *directory.Error) {
+	session, ok := tx.state.Session(p.Session)
+	if !ok || session.Organization != tx.organizationID || session.Expired(tx.now) {
+		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "session", "the session has ended")
+	}
+	chain, ok := session.Chain(p.Application, p.Chain)
+	if !ok {
+		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain", "the refresh token has ended")
+	}
+	if used, ok := chain.InGrace(p.Turn, tx.now); ok {
+		return command.Result{Modified: used}, nil
+	}
+	if p.Turn != chain.Turn {
+		state.Sessions.Put(o, session.WithoutChain(chain.ID))
+		return command.Result{Changed: true}, nil
+	}
+	state.Sessions.Put(o, session.WithChain(chain.Rotated(tx.now)))
 	return tx.changed(session.Created), nil
 }
 

@@ -30,7 +30,7 @@ const assertionLife = time.Minute
 func NewSigningKey(
 	keyring *seal.Keyring, identity state.Identity, now time.Time, use directory.KeyUse, expect string,
 ) (command.PutSigningKey, error) {
-	private, err := seal.NewSigningKey(string(algorithmFor(use)))
+	private, err := seal.NewSigningKey(use.Algorithm())
 	if err != nil {
 		return command.PutSigningKey{}, err
 	}
@@ -38,7 +38,7 @@ func NewSigningKey(
 	if err != nil {
 		return command.PutSigningKey{}, err
 	}
-	public := jose.JSONWebKey{Key: signer.Public(), Algorithm: string(algorithmFor(use)), Use: "sig"}
+	public := jose.JSONWebKey{Key: signer.Public(), Algorithm: use.Algorithm(), Use: "sig"}
 	thumbprint, err := public.Thumbprint(crypto.SHA256)
 	if err != nil {
 		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
@@ -58,14 +58,6 @@ func NewSigningKey(
 		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
 	}
 	return command.PutSigningKey{ID: public.KeyID, Use: use, Private: sealed, Public: string(published), Expect: expect}, nil
-}
-
-// algorithmFor is what keys of a use sign with. Entra ID, for which the certificate is, takes RSA only, and documents PS256.
-func algorithmFor(use directory.KeyUse) jose.SignatureAlgorithm {
-	if use == directory.KeyCertificate {
-		return jose.PS256
-	}
-	return jose.ES256
 }
 
 // certify adds a certificate to a public key, valid from an hour ago, because clocks differ. It is made once and kept with the
@@ -204,7 +196,7 @@ func (s *Service) sign(key *directory.SigningKey, payload []byte) (string, error
 		by.KeyID = ""
 		header = header.WithHeader("x5t#S256", base64.RawURLEncoding.EncodeToString(public.CertificateThumbprintSHA256))
 	}
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: algorithmFor(key.Use), Key: by}, header)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(key.Use.Algorithm()), Key: by}, header)
 	if err != nil {
 		return "", err
 	}

@@ -20,13 +20,10 @@ func (k signingKeys) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("look for signing keys: %w", err)
 	}
-	if view.Level() < command.SecondLevel {
-		return nil // members of an older release could not apply it
-	}
 	var faults []error
 	for _, use := range directory.KeyUses() {
 		newest, due := keyDue(view.SigningKeys(use), k.Now())
-		if !due {
+		if !due || view.Level() < command.KeyUseLevel(use) { // members of an older release could not apply it
 			continue
 		}
 		if err := k.add(ctx, use, newest); err != nil {

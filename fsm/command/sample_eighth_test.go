@@ -1,8 +1,19 @@
 package command_test
 
-import "domicile/fsm/command"
+import (
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/seal"
+)
 
 // eighthLevelSamples need level 8, but for the command that raises it.
 var eighthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.EighthLevel},
+	&command.PutApplication{ID: "application-1", ApplicationFields: directory.ApplicationFields{
+		Name: "Desktop", RedirectURIs: []string{"com.example.app:/callback"}, Algorithm: "RS256", RefreshTokens: true, Attributes: []string{"title"},
+	}},
+	&command.JoinSession{Session: hash(12), Application: "application-1", Code: hash(14), CodeExpiry: start + 60_000_000, Chain: true},
+	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8},
+	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8, Turn: 5},
+	&command.PutSigningKey{ID: "key-3", Use: directory.KeyIDTokenRSA, Private: seal.Sealed("k3"), Public: `{"kty":"RSA"}`},
 }

@@ -14,7 +14,7 @@ var keeping = []command.Kind{
 	command.KindCreateSCIMClient, command.KindTouchTokens, command.KindPutSchema, command.KindDeleteSchema, command.KindStageMembers,
 	command.KindAppendSyncLog, command.KindMarkNotified, command.KindRestoreUser, command.KindRenameUsers, command.KindPutConnectionRequest,
 	command.KindDeleteConnectionRequest, command.KindPutDomain, command.KindCheckDomain, command.KindTouchSessions, command.KindCountAttempt,
-	command.KindPutPasskey, command.KindOpenLocalSession, command.KindPutProvider, command.KindPutSigningKey, command.KindJoinSession,
+	command.KindPutPasskey, command.KindOpenLocalSession, command.KindPutProvider, command.KindPutSigningKey, command.KindJoinSession, command.KindRotateRefresh,
 	command.KindAckMessages, command.KindRemindSecret, command.KindPutSetupLink, command.KindRecordRefusals,
 	command.KindOfferAlgorithm, command.KindPinAlgorithm, command.KindPutRole, command.KindDeleteRole, command.KindPutTeam,
 	command.KindSendInvitation,

@@ -14,13 +14,22 @@ type Application struct {
 // ApplicationFields is what is chosen about an application. They are those of api.ApplicationFields, in the same order.
 type ApplicationFields struct {
 	Name           string
-	RedirectURIs   []string // compared exactly
-	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), compared exactly
+	RedirectURIs   []string // see Registered
+	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), likewise
 	BackChannelURI string   // where it is told that a session ended (Back-Channel Logout §2.2); empty: nowhere
 	InitiateURI    string   // where signing in to it begins (initiate_login_uri, OpenID Connect Core §4); empty: nowhere in particular
 	Default        bool     // people who signed in for nothing in particular go there
 	Description    string   // what people read below its name where their applications are listed
+	Algorithm      string   // of its ID tokens and logout tokens: AlgorithmRSA; empty: AlgorithmEC
+	RefreshTokens  bool     // it gets them
+	Attributes     []string // of people, that it gets beside the standard claims
 }
+
+// The algorithms that applications choose from (RFC 7518 §3.1).
+const (
+	AlgorithmEC  = "ES256"
+	AlgorithmRSA = "RS256"
+)
 
 const (
 	// MaxApplications bounds the applications of a region.
@@ -35,15 +44,23 @@ func (a *Application) Public() bool { return a.SecretHash == Hash{} }
 // Rotating reports whether the secret before is still good beside the present one.
 func (a *Application) Rotating() bool { return a.PreviousHash != Hash{} }
 
+// KeyUse returns the use of the keys that sign for the application.
+func (a *Application) KeyUse() KeyUse {
+	if a.Algorithm == AlgorithmRSA {
+		return KeyIDTokenRSA
+	}
+	return KeyIDToken
+}
+
 // Validate checks the fields that a person chose.
 func (a *Application) Validate() error {
 	if err := a.Fits(); err != nil {
 		return err
 	}
-	if err := validateRedirects("redirect_uris", a.RedirectURIs); err != nil {
+	if err := validateRedirects("redirect_uris", a.RedirectURIs, a.validateReturn); err != nil {
 		return err
 	}
-	if err := validateRedirects("post_logout_redirect_uris", a.LogoutURIs); err != nil {
+	if err := validateRedirects("post_logout_redirect_uris", a.LogoutURIs, a.validateReturn); err != nil {
 		return err
 	}
 	for _, one := range []struct{ field, uri string }{
@@ -69,6 +86,9 @@ func (a *Application) Fits() error {
 	}
 	if len(a.Description) > MaxDescription {
 		return Errorf(KindInvalid, "description", "description must have at most %d characters", MaxDescription)
+	}
+	if a.Algorithm != "" && a.Algorithm != AlgorithmRSA {
+		return Errorf(KindInvalid, "id_token_signed_response_alg", "the algorithm must be %s or %s", AlgorithmEC, AlgorithmRSA)
 	}
 	if len(a.RedirectURIs) == 0 {
 		return Errorf(KindInvalid, "redirect_uris", "an application needs a redirect URI")

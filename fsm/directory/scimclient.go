@@ -31,17 +31,17 @@ func (c *SCIMClient) Validate() error {
 	if c.Name == "" || len(c.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
 	}
-	return validateRedirects("redirect_uris", c.RedirectURIs)
+	return validateRedirects("redirect_uris", c.RedirectURIs, validateRedirect)
 }
 
 // validateRedirects wants few addresses, each once.
-func validateRedirects(field string, uris []string) error {
+func validateRedirects(field string, uris []string, validate func(field, uri string) error) error {
 	if len(uris) > MaxRedirectURIs {
 		return Errorf(KindTooLarge, field, "at most %d addresses", MaxRedirectURIs)
 	}
 	seen := make(map[string]bool, len(uris))
 	for _, uri := range uris {
-		if err := validateRedirect(field, uri); err != nil {
+		if err := validate(field, uri); err != nil {
 			return err
 		}
 		if seen[uri] {

@@ -49,6 +49,7 @@ type Session struct {
 	Address      string          // from where it was opened
 	Applications []ApplicationID // that know of the session and are told when it ends, the first to join first
 	Seq          uint64          // of the command that opened it
+	Chains       []RefreshChain  // of public applications, the one that was used last first
 }
 
 // Bounds of a session's texts and lists; longer ones are cut.

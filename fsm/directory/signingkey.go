@@ -12,6 +12,8 @@ type KeyUse string
 const (
 	// KeyIDToken signs ID tokens and logout tokens for applications.
 	KeyIDToken KeyUse = "id_token"
+	// KeyIDTokenRSA signs them for applications that chose RS256.
+	KeyIDTokenRSA KeyUse = "id_token_rsa"
 	// KeyClientAssertion signs the client assertions of private_key_jwt, for providers that fetch our keys.
 	KeyClientAssertion KeyUse = "client_assertion"
 	// KeyCertificate signs them for providers that had our certificate uploaded.
@@ -19,7 +21,9 @@ const (
 )
 
 // KeyUses lists the uses.
-func KeyUses() []KeyUse { return []KeyUse{KeyIDToken, KeyClientAssertion, KeyCertificate} }
+func KeyUses() []KeyUse {
+	return []KeyUse{KeyIDToken, KeyClientAssertion, KeyCertificate, KeyIDTokenRSA}
+}
 
 // Valid reports whether u is one of the uses.
 func (u KeyUse) Valid() bool { return slices.Contains(KeyUses(), u) }
@@ -32,9 +36,19 @@ func (u KeyUse) Life() Time {
 	return keyLife
 }
 
-// SigningKey is a key of the region: ES256, but PS256 for KeyCertificate. An ES256 key is published from its Created on,
-// signs from an hour later on, so that those who keep key sets know it by then, and stays published for a day after the next
-// key signs. What a certificate's key does, Certified tells.
+// Algorithm is what keys of a use sign with. Entra ID, for which the certificate is, takes RSA only, and documents PS256.
+func (u KeyUse) Algorithm() string {
+	switch u {
+	case KeyCertificate:
+		return "PS256"
+	case KeyIDTokenRSA:
+		return AlgorithmRSA
+	}
+	return AlgorithmEC
+}
+
+// SigningKey is a key of the region. It is published from its Created on, signs from an hour later on, so that those who keep key
+// sets know it by then, and stays published for a day after the next key signs. What a certificate's key does, Certified tells.
 type SigningKey struct {
 	ID      string // kid
 	Use     KeyUse

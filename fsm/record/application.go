@@ -20,6 +20,11 @@ func Application(f wire.Fields, a *directory.Application) {
 		wire.Text(f, &a.InitiateURI)
 		f.Bool(&a.Default)
 		wire.Text(f, &a.Description)
+		f.Later(wire.EighthLevel, func(f wire.Fields) {
+			wire.Text(f, &a.Algorithm)
+			f.Bool(&a.RefreshTokens)
+			wire.Texts(f, &a.Attributes)
+		})
 	})
 }
 

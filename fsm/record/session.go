@@ -28,5 +28,13 @@ func Session(f wire.Fields, s *directory.Session) {
 		wire.Text(f, &s.Address)
 		wire.Texts(f, &s.Applications)
 		wire.Uint(f, &s.Seq)
+		f.Later(wire.EighthLevel, func(f wire.Fields) { wire.List(f, &s.Chains, refreshChain) })
 	})
+}
+
+func refreshChain(f wire.Fields, c *directory.RefreshChain) {
+	wire.Uint(f, &c.ID)
+	wire.Text(f, &c.Application)
+	wire.Uint(f, &c.Turn)
+	wire.List(f, &c.Used, wire.Int[directory.Time])
 }

@@ -24,11 +24,11 @@ type subject struct{ ID, Title string }
 // subjects are those of an organization's keys, and after them those of the region's only.
 var subjects = []subject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"}, {"directory-sync", "Directory sync"},
-	{"people", "People"}, {"teams", "Teams and groups"}, {"logs", "Logs"}, {"keys", "API keys"},
+	{"people", "People"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"}, {"logs", "Logs"}, {"keys", "API keys"},
 	{"events", "Events and webhooks"}, {"applications", "Applications"}, {"region", "Region"},
 }
 
-const subjectsOfOrganization = 9
+const subjectsOfOrganization = 10
 
 // keyList is what keys shows.
 type keyList struct {

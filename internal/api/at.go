@@ -57,11 +57,13 @@ func (c *Caller) ActsIn(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// Has reports whether the caller has a right. Who may write may do all about the subject, and who may set it up may read it.
+// Has reports whether the caller has a right. Who may write may do all about the subject, and who may set it up may read it. Who may
+// change people may end their sessions.
 func (c *Caller) Has(right string) bool {
 	subject, does, _ := strings.Cut(right, ":")
 	return len(c.Rights) == 0 || slices.Contains(c.Rights, right) || slices.Contains(c.Rights, subject+":write") ||
-		does == "read" && slices.Contains(c.Rights, subject+":set-up")
+		does == "read" && slices.Contains(c.Rights, subject+":set-up") ||
+		subject == "sessions" && slices.Contains(c.Rights, "people:write")
 }
 
 // At is who asks for something, and what it is about: what an operation needs besides what is sent.

@@ -19,7 +19,7 @@ type KeyOperations struct {
 // NewKey makes a key for a program.
 type NewKey struct {
 	Name    string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"which program has it"`
-	Rights  []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want."`
+	Rights  []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want."`
 	Expires *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the key, such as 90d (a year when not given)" doc:"When the key ends, within five years; a year from now when not given. What a key makes does not outlive it."`
 }
 

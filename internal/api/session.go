@@ -8,9 +8,9 @@ type SessionOperations struct {
 	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Get the log of sign-ins as a file for spreadsheets" is:"media=text/csv"`
 	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Tell whom a change would sign out or lock out" is:"refuses=404|409" more:"Nothing is changed."`
 	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List who is signed in" is:"refuses=404"`
-	EndAllSessions  Operation[None, None]                   `call:"DELETE /organizations/:id/sessions" may:"owner people:write" doc:"Sign everybody of the organization out"`
-	EndSession      Operation[None, None]                   `call:"DELETE /organizations/:id/sessions/:session" may:"owner people:write" doc:"End a session, on every node at once"`
-	EndUserSessions Operation[None, None]                   `call:"DELETE /organizations/:id/users/:user/sessions" may:"owner people:write" doc:"End all sessions of a user"`
+	EndAllSessions  Operation[None, None]                   `call:"DELETE /organizations/:id/sessions" may:"owner sessions:write" doc:"Sign everybody of the organization out"`
+	EndSession      Operation[None, None]                   `call:"DELETE /organizations/:id/sessions/:session" may:"owner sessions:write" doc:"End a session, on every node at once"`
+	EndUserSessions Operation[None, None]                   `call:"DELETE /organizations/:id/users/:user/sessions" may:"owner sessions:write" doc:"End all sessions of a user"`
 }
 
 // PersonSession is somebody's signed-in browser.

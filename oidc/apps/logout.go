@@ -3,7 +3,6 @@ package apps
 import (
 	"context"
 	"net/url"
-	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -89,7 +88,7 @@ func (s *Service) destination(view *state.View, id directory.ApplicationID, valu
 	if redirect == "" {
 		return nil
 	}
-	if !known || !slices.Contains(application.LogoutURIs, redirect) {
+	if !known || !application.Registered(application.LogoutURIs, redirect) {
 		return authserver.Refuse(authserver.CodeInvalidRequest, "post_logout_redirect_uri is not one of those that were registered for this application")
 	}
 	f := farewell{Application: id, Redirect: redirect, Expires: s.after(RequestLife)}
@@ -117,7 +116,7 @@ func (s *Service) Onward(ctx context.Context, kept string) string {
 		return ""
 	}
 	application, ok := view.Application(f.Application)
-	if !ok || !slices.Contains(application.LogoutURIs, f.Redirect) {
+	if !ok || !application.Registered(application.LogoutURIs, f.Redirect) {
 		return ""
 	}
 	return f.location()

@@ -54,7 +54,7 @@ func register(view *state.View, id directory.ApplicationID, redirect string) *au
 	if !ok {
 		return authserver.Refuse(authserver.CodeInvalidClient, "there is no application with this client_id in this region")
 	}
-	if redirect == "" || !slices.Contains(application.RedirectURIs, redirect) {
+	if redirect == "" || !application.Registered(application.RedirectURIs, redirect) {
 		return authserver.Refuse(authserver.CodeInvalidRequest, "redirect_uri is not one of those that were registered for this application")
 	}
 	return nil

@@ -1,0 +1,55 @@
+package directory
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Mobile and desktop applications get their answers at addresses of the person's own device (RFC 8252 §7).
+
+// browserSchemes mean something to a browser or a system, so that no application can own them.
+var browserSchemes = []string{
+	"about", "blob", "chrome", "content", "data", "file", "filesystem", "ftp", "ftps", "intent", "jar", "javascript", "localhost", "mailto", "sftp",
+	"smb", "sms", "ssh", "tel", "urn", "vbscript", "view-source", "ws", "wss",
+}
+
+// validateReturn checks an address to which browsers return: one of the web, or one with a private-use scheme (RFC 8252 §7.1). That
+// wants a reversed domain name, but many applications are released with a single word.
+func (a *Application) validateReturn(field, uri string) error {
+	parsed, err := url.Parse(uri)
+	switch {
+	case err != nil || slices.Contains([]string{"", "http", "https"}, parsed.Scheme):
+		return validateRedirect(field, uri)
+	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil || strings.Contains(uri, "#"):
+		return Errorf(KindInvalid, field, "redirect URI %q must be https, http on loopback, or like com.example.app:/callback", uri)
+	case !a.Public():
+		return Errorf(KindInvalid, field, "redirect URI %q leads to people's devices, which keep no secret: register a public application", uri)
+	}
+	return nil
+}
+
+// onLoopbackIP takes an address of RFC 8252 §7.3 apart: what stands before its port, the port, and the rest.
+var onLoopbackIP = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]))(?::([1-9][0-9]*))?([/?].*)?$`)
+
+// Registered reports whether uri is among some addresses of the application, byte by byte (RFC 9700 §2.1). Only the port on a
+// loopback IP literal is free, and only for a public application: it listens wherever the system lets it.
+func (a *Application) Registered(among []string, uri string) bool {
+	return slices.ContainsFunc(among, func(known string) bool {
+		return known == uri || a.Public() && withoutPort(known) == withoutPort(uri)
+	})
+}
+
+// withoutPort takes the port out of an address on a loopback IP literal, and leaves all others as they are.
+func withoutPort(uri string) string {
+	parts := onLoopbackIP.FindStringSubmatch(uri)
+	if parts == nil {
+		return uri
+	}
+	if _, err := strconv.ParseUint(parts[2], 10, 16); err != nil {
+		return uri
+	}
+	return parts[1] + parts[3]
+}
