@@ -55,6 +55,6 @@ func (s *Service) Operations() []api.Bound {
 		do.WithdrawDirectorySync.By(s.stepSync(syncWithdraw)), do.ReturnDirectorySync.By(s.reviewSync(syncReturn)),
 		do.ApproveDirectorySync.By(s.reviewSync(syncApprove)), do.ActivateDirectorySync.By(s.stepSync(syncActivate)),
 		do.ClaimDomain.By(s.claimDomain), do.ListDomains.By(s.listDomains), do.GetDomain.By(s.getDomain), do.DeleteDomain.By(s.deleteDomain),
-		do.VerifyDomain.By(s.verifyDomain),
+		do.VerifyDomain.By(s.verifyDomain), do.LookUpDomain.By(s.lookUpDomain),
 	})
 }

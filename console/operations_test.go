@@ -12,7 +12,7 @@ import (
 
 // least says a second time who may do what, so that nothing is opened to more people by a slip in one place.
 var least = map[api.Authority]string{
-	api.Operator: `listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
+	api.Operator: `lookUpDomain listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
 		rotateRegionWebhookSecret finishRegionWebhookRotation replayRegionWebhook testRegionWebhook listRoles getRole getSettings putSettings
 		createOrganization listOrganizations deleteOrganization createApplication listApplications getApplication updateApplication
 		deleteApplication rotateApplicationSecret finishApplicationRotation createConnection replaceConnection deleteConnection listProviders

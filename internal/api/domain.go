@@ -4,11 +4,12 @@ import "time"
 
 // DomainOperations are those about domains.
 type DomainOperations struct {
-	ClaimDomain  Operation[NewDomain, Domain] `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an e-mail domain" is:"made refuses=409" more:"The answer says which TXT record proves it. A claim that is there already stays as it is."`
-	ListDomains  Operation[None, Domains]     `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
-	GetDomain    Operation[None, Domain]      `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain or claim"`
-	DeleteDomain Operation[None, None]        `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Give up a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]      `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Look for the TXT record of a claim now" is:"asks-others refuses=409|429" more:"Asks every DNS resolver of the region. A proved domain is looked at again every week; it is lost after three looks over seven days that found no record."`
+	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an e-mail domain" is:"made refuses=409" more:"The answer says which TXT record proves it. A claim that is there already stays as it is."`
+	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
+	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain or claim"`
+	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Give up a domain" is:"refuses=409"`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Look for the TXT record of a claim now" is:"asks-others refuses=409|429" more:"Asks every DNS resolver of the region. A proved domain is looked at again every week; it is lost after three looks over seven days that found no record."`
+	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up whether this region knows an e-mail domain, and where it leads" more:"A domain that is unknown here is no error. Claims that are not proved do not count, and a subdomain is a domain of its own. Each region answers for itself."`
 }
 
 // NewDomain claims a domain.
@@ -55,6 +56,17 @@ type DomainSighting struct {
 	Found   bool     `json:"found,omitempty" doc:"The record is among them."`
 	Records []string `json:"records" doc:"The TXT records at the name; at most 20."`
 	Problem string   `json:"problem,omitempty" doc:"Why there is no answer."`
+}
+
+// DomainLookup is where addresses in a domain lead.
+type DomainLookup struct {
+	Name         string `json:"name" is:"length=253"`
+	Known        bool   `json:"known" doc:"It belongs to an organization of this region."`
+	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Its people can sign in through an identity provider: the organization has an enabled connection and a plan with sign-in, and is not suspended."`
+	Organization string `json:"organization_id,omitempty"`
+	Slug         string `json:"organization_slug,omitempty"`
+	Connection   string `json:"connection_id,omitempty" doc:"The connection through which they sign in."`
+	MovedTo      string `json:"moved_to,omitempty" doc:"Address of the region to which its organization has moved."`
 }
 
 // Domains is a list of them.

@@ -20,7 +20,8 @@ func newDomainCommand() *cobra.Command {
 	return group("domain", "E-mail domains of an organization, and the proof of them", t,
 		list(n, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(n),
 		show(n, "get", do.GetDomain, "Show a domain and the record that proves it"), newDomainVerifyCommand(n),
-		say(t, "delete", do.DeleteDomain, "Give a domain up", "Domain %s is given up."))
+		say(t, "delete", do.DeleteDomain, "Give a domain up", "Domain %s is given up."),
+		show(noun[api.DomainLookup]{target: t, first: "name, known"}, "lookup", do.LookUpDomain, "Show whether this region knows a domain, and where it leads"))
 }
 
 func newDomainClaimCommand(n noun[api.Domain]) *cobra.Command {

@@ -124,6 +124,11 @@ func TestDomain(t *testing.T) {
 	if out := squeezed(s.run("domain", "verify", "acme", "corp.example")); !strings.Contains(out, "state verified") {
 		t.Fatalf("verified\n%s", out)
 	}
+	for name, want := range map[string]string{"ada@Corp.example": "name corp.example known yes", "other.example": "name other.example known no"} {
+		if out := strings.Join(strings.Fields(s.run("domain", "lookup", name)), " "); !strings.HasPrefix(out, want) {
+			t.Errorf("%s is looked up as %s", name, out)
+		}
+	}
 	s.dns.Feel(dnstest.Refusing)
 	s.fails(1, "corp.example is not proved (unclear)", "domain", "verify", "acme", "corp.example")
 	s.run("domain", "delete", "acme", "corp.example")
