@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
@@ -21,12 +22,12 @@ func (s *shop) waits(b *oidctest.Browser, pairs ...string) string {
 	return s.waiting(a)
 }
 
-// waiting checks that an answer leads to the sign-in page, and returns the way back to the request that waits.
+// waiting checks that an answer leads to a sign-in, and returns the way back to the request that waits.
 func (s *shop) waiting(a reply) string {
 	s.world.t.Helper()
 	at := mustURL(s.world.t, a.header.Get("Location"))
-	way := at.Query().Get("return_to")
-	if a.status != http.StatusSeeOther || at.Path != "/login" || !strings.HasPrefix(way, apps.PathAuthorize+"?resume=") {
+	way := cmp.Or(at.Query().Get("return_to"), at.Query().Get("target_link_uri"))
+	if a.status != http.StatusSeeOther || !strings.HasPrefix(at.Path, "/login") || !strings.HasPrefix(way, apps.PathAuthorize+"?resume=") {
 		s.world.t.Fatalf("%d to %s\n%s", a.status, at, a.body)
 	}
 	return way

@@ -95,10 +95,15 @@ func (a *server) startApp(c *gin.Context) error {
 	default:
 		return err
 	}
-	if target[0] != '/' { // the sign-in page takes paths only
-		target = apps.PathStart + "?to=" + base64.RawURLEncoding.EncodeToString([]byte(target))
+	return redirect(c, pathLogin+"?return_to="+url.QueryEscape(asPath(target)))
+}
+
+// asPath wraps the address of an application in a path of ours that leads there: sign-ins take paths only.
+func asPath(target string) string {
+	if strings.HasPrefix(target, "/") {
+		return target
 	}
-	return redirect(c, pathLogin+"?return_to="+url.QueryEscape(target))
+	return apps.PathStart + "?to=" + base64.RawURLEncoding.EncodeToString([]byte(target))
 }
 
 // returnOf returns where to go back to; "/" for what is not certain to be ours or an application's.

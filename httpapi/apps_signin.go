@@ -55,24 +55,27 @@ func (a *server) resumeApp(c *gin.Context, kept string, abandon bool) error {
 	return a.answerApp(c, next, err)
 }
 
-// answerApp takes the browser to the application, or to the sign-in page and back to the request.
+// answerApp takes the browser to the application, or to a sign-in and back to the request.
 func (a *server) answerApp(c *gin.Context, next apps.Next, err error) error {
 	switch {
 	case err != nil:
 		return a.refuseApp(c, err)
 	case next.Location != "":
 		return leave(c, next.Location)
+	case next.Question != nil:
+		return a.askWho(c, next)
 	}
-	request := next.Request
-	if a.Apps.Upgrading(c.Request.Context()) {
-		request = seal.RandomText(9)
-		a.setCookie(c, a.cookieName(requestCookie+request), next.Request, apps.RequestLife)
+	return redirect(c, a.entranceLink(next.Entrance, a.wayTo(c, next.Request)))
+}
+
+// wayTo is the address at which a request goes on.
+func (a *server) wayTo(c *gin.Context, request string) string {
+	if !a.Apps.Upgrading(c.Request.Context()) {
+		return resumePath + request
 	}
-	query := url.Values{"return_to": {resumePath + request}}
-	if next.Hint != "" {
-		query.Set("login_hint", next.Hint)
-	}
-	return redirect(c, pathLogin+"?"+query.Encode())
+	name := seal.RandomText(9)
+	a.setCookie(c, a.cookieName(requestCookie+name), request, apps.RequestLife)
+	return resumePath + name
 }
 
 // requestOf returns an application's request of which an address has the whole or, from v0.2, the name.

@@ -358,7 +358,7 @@ func TestApps_keyRotation(t *testing.T) {
 func TestAttack57_applications(t *testing.T) {
 	s := newShop(t, false)
 	b := s.enter(buyer)
-	code := s.code(b, "login_hint", "canary@acme.example")
+	code := s.told(s.clicks(b, s.asks(b, "login_hint", "canary@acme.example"), "Continue as "+buyer)).Get("code")
 	access, id := s.buy(code)
 	s.backend(http.MethodPost, apps.PathToken, buying(code))
 	s.backend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)

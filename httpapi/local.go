@@ -58,6 +58,9 @@ func (a *server) enterLocal(e *entrance) handler {
 // showEntrance asks for a passkey and for what else there is. What the person or a link said already is kept.
 func (a *server) showEntrance(c *gin.Context, e *entrance, status int, said func(string) string, notice string) error {
 	page := ui.LocalSignIn{Frame: a.frame(e.title), Action: e.path, Emergency: e.emergency, Notice: notice}
+	if hint := said(fieldHint); directory.EmailDomain(hint) != "" {
+		page.Email = directory.Cut(hint, maxTyped)
+	}
 	if notice != "" { // what was typed is there to be mended
 		page.Email = directory.Cut(said("email"), maxTyped)
 	}

@@ -14,6 +14,7 @@ import (
 
 const (
 	noticeUnknownAddress      = "Single sign-on is not set up for this address in this region. Check the address, choose another region, or use your organization’s sign-in link."
+	noticeNotHere             = "The application asks for an organization that is not in this region. Choose another region, or sign in with your e-mail address."
 	noticeUnknownOrganization = "We could not find exactly one organization with this name and single sign-on in this region. Check the name, use your e-mail address instead, or choose another region."
 
 	retryPage = "5" // seconds until a page that could not be served asks again

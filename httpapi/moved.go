@@ -41,6 +41,7 @@ func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
 	if len(move.Connections) == 0 {
 		link = move.Other.Region.Origin() + a.localLink(move.NewSlug, "")
 	}
+	link = cmp.Or(a.beginsIn(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
 	frame := a.frame("Your organization has moved")
 	frame.Region = "" // its data did not stay here
 	return a.show(c, http.StatusMisdirectedRequest, ui.Message{

@@ -21,6 +21,7 @@ import (
 const (
 	pathLogin    = "/login"
 	pathStart    = "/login/start"
+	pathInitiate = "/login/initiate/"
 	pathLogout   = "/logout"
 	pathCallback = "/signin-oidc"
 	regionCookie = "domicile_region"
@@ -39,15 +40,24 @@ func (a *server) login(c *gin.Context) error {
 	if a.goOn(c, c.Query("return_to")) {
 		return nil
 	}
-	return a.show(c, http.StatusOK, a.loginPage(c, ""))
+	notice := ""
+	if c.Query(fieldUnknown) != "" {
+		notice = noticeNotHere
+	}
+	return a.show(c, http.StatusOK, a.loginPage(c, notice))
 }
 
 // loginPage asks for an address; the notice is one of our own sentences.
 func (a *server) loginPage(c *gin.Context, notice string) ui.Login {
+	return a.loginPageTo(c, notice, c.Request.FormValue("return_to"))
+}
+
+// loginPageTo is loginPage for a sign-in that leads to returnTo.
+func (a *server) loginPageTo(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
-		Frame: a.frame("Sign in"), Regions: a.regionLinks(""), Remembered: a.remembered(c), Notice: notice,
+		Frame: a.frame("Sign in"), Regions: a.regionLinks(c, "", returnTo), Remembered: a.remembered(c), Notice: notice,
 	}
-	if target := oidc.ReturnTo(c.Request.FormValue("return_to")); target != "/" {
+	if target := oidc.ReturnTo(returnTo); target != "/" {
 		page.ReturnTo = target
 	}
 	if hint := c.Query(fieldHint); directory.EmailDomain(typedAddress(hint)) != "" {
@@ -71,19 +81,20 @@ func (a *server) loginOrganization(c *gin.Context) error {
 		return a.show(c, http.StatusNotFound, a.loginPage(c, noticeUnknownOrganization))
 	}
 	page := a.loginPage(c, "")
-	page.Regions = a.regionLinks("/" + organization.Slug)
+	page.Regions = a.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
 	page.Organization, page.Slug, page.Plain = organization.Name, organization.Slug, toward(pathLogin, page.ReturnTo)
 	page.Self = toward(pathLogin+"/"+organization.Slug, page.ReturnTo)
 	page.Local = a.localLink(organization.Slug, page.ReturnTo)
 	return a.show(c, http.StatusOK, page)
 }
 
-// regionLinks lists the regions. Each other region leads to the same page over there, and nothing that was asked for here goes
-// with it.
-func (a *server) regionLinks(path string) []ui.Region {
+// regionLinks lists the regions. Each other region leads to the application that waits at returnTo, or else to the same page over
+// there. Nothing that was asked for here goes with it.
+func (a *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
 	links := make([]ui.Region, 0, len(a.Regions))
 	for _, region := range a.Regions {
-		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: region.LoginURL + path, Current: region.ID == a.Region.ID})
+		link := cmp.Or(a.beginsIn(c, region, returnTo), region.LoginURL+path)
+		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: link, Current: region.ID == a.Region.ID})
 	}
 	return links
 }
@@ -104,7 +115,7 @@ func (a *server) startSignIn(c *gin.Context) error {
 	}
 	form := c.Request.PostForm
 	if id := form.Get(fieldRegion); id != "" {
-		return a.moveTo(c, id, form.Get("email"))
+		return a.moveTo(c, id, form.Get("email"), form.Get("return_to"))
 	}
 	request := oidc.StartRequest{
 		Email:            typedAddress(form.Get("email")),
@@ -120,12 +131,15 @@ func (a *server) startSignIn(c *gin.Context) error {
 	return a.begin(c, request)
 }
 
-// moveTo sends the browser to the sign-in page of another region, with the address that was typed here: the person would type it
-// there next.
-func (a *server) moveTo(c *gin.Context, id, typed string) error {
+// moveTo sends the browser to another region: by way of the application that waits at returnTo, or else to the sign-in page, with
+// the address that was typed here, which the person would type there next.
+func (a *server) moveTo(c *gin.Context, id, typed, returnTo string) error {
 	for _, region := range a.Regions {
 		if region.ID != id {
 			continue
+		}
+		if link := a.beginsIn(c, region, returnTo); link != "" {
+			return leave(c, link)
 		}
 		query := ""
 		if email := typedAddress(typed); directory.EmailDomain(email) != "" {
@@ -293,7 +307,7 @@ func (a *server) refuseSignIn(c *gin.Context, err error, request oidc.StartReque
 		if request.OrganizationSlug != "" {
 			notice = noticeUnknownOrganization
 		}
-		return a.show(c, http.StatusNotFound, a.loginPage(c, notice))
+		return a.show(c, http.StatusNotFound, a.loginPageTo(c, notice, request.ReturnTo))
 	}
 	said := refusals.OfSignIn(refusal)
 	page := said.Message

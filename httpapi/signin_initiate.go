@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -25,9 +26,13 @@ func (a *server) initiate(c *gin.Context) error {
 		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
 	}
 	form := c.Request.Form
+	target, err := a.targetOf(c, form.Get(fieldTarget))
+	if err != nil {
+		return a.unavailable(c, c.Request.Method == http.MethodGet)
+	}
 	request := oidc.StartRequest{
 		Connection: directory.ConnectionID(c.Param("connection")), Issuer: form.Get(fieldIssuer),
-		LoginHint: form.Get(fieldHint), ReturnTo: a.ownPath(form.Get(fieldTarget)), Cookies: c.Request.Cookies(),
+		LoginHint: form.Get(fieldHint), ReturnTo: target, Cookies: c.Request.Cookies(),
 	}
 	if request.Connection == "" && request.Issuer == "" {
 		return a.show(c, http.StatusOK, a.loginPage(c, ""))
@@ -35,12 +40,14 @@ func (a *server) initiate(c *gin.Context) error {
 	return a.begin(c, request)
 }
 
-// ownPath returns the path of an address of ours, which oidc.ReturnTo judges; of another's it gives nothing of use.
-func (a *server) ownPath(target string) string {
-	if path, ok := strings.CutPrefix(target, a.loginOrigin()); ok {
-		return path
+// targetOf returns the path that leads to a target_link_uri; "/" unless that is an address of ours or of an application.
+func (a *server) targetOf(c *gin.Context, target string) (string, error) {
+	u, err := url.Parse(target)
+	if err != nil || a.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, a.loginOrigin()) {
+		return oidc.ReturnTo(strings.TrimPrefix(target, a.loginOrigin())), nil
 	}
-	return target
+	target, err = a.returnOf(c, target)
+	return asPath(target), err
 }
 
 // clientKeys answers GET /.well-known/client-keys.json: the keys with which providers check our client assertions.

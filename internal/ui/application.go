@@ -11,3 +11,19 @@ type LeaveApplication struct {
 }
 
 func (LeaveApplication) template() string { return "leave.html" }
+
+// WhoGoesOn asks for an account, because an application expects somebody else than who is signed in.
+type WhoGoesOn struct {
+	Frame
+	Application  string // its name
+	Expected     string // the address that it expects; empty: it named none
+	Organization string // the one that it asks for, if the person is of another
+	Unknown      bool   // it asks for an organization that is not in this region
+	Person       string // who is signed in
+	Own          string // and their organization
+	Switch       string // where the other account signs in
+	Stay         string // where the person goes on as they are; empty: they cannot
+	Back         string // the way back to the application, without a sign-in
+}
+
+func (WhoGoesOn) template() string { return "who.html" }

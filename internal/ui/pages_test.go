@@ -33,6 +33,8 @@ func everyPage() map[string]Page {
 		"typed":           Message{Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}}},
 		"calm":            Message{Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login"},
 		"leave":           LeaveApplication{Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}}},
+		"who":             WhoGoesOn{Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil},
+		"who, of another": WhoGoesOn{Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil},
 		"connect":         Connect{Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil},
 		"bare":            Login{},
 

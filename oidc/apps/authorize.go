@@ -17,8 +17,10 @@ type Next struct {
 	// Request is then to travel with the person through the sign-in, and to be given to Resume afterwards, however long it took.
 	// Demand says what the sign-in has to be.
 	Request string
-	// Hint is then the person whom the application expects (login_hint); empty: anyone.
-	Hint string
+	// Entrance is where that sign-in begins.
+	Entrance Entrance
+	// Question is to be answered before it; nil: there is none.
+	Question *Question
 }
 
 // Demand is what a request wants of the sign-in for it (OpenID Connect Core §3.1.2.1).
@@ -60,6 +62,9 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 	if fault != nil {
 		return Next{}, s.toApplication(q, fault)
 	}
+	if q.expected, err = s.readExpected(ctx, values); err != nil {
+		return Next{}, s.unavailable(q, err)
+	}
 	if q.demand() != (Demand{}) {
 		// Only a session newer than the request can answer it, and this node may not know the newest yet.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
@@ -96,6 +101,7 @@ func (s *Service) resume(ctx context.Context, session, kept string) (Next, error
 	if err != nil {
 		return Next{}, err
 	}
+	q.resumed = true
 	next, err := s.decide(ctx, q, session)
 	if err != nil || next.Location == "" || s.now() < q.Expires || q.demand() != (Demand{}) {
 		return next, err
@@ -167,21 +173,29 @@ func (s *Service) registered(ctx context.Context, id directory.ApplicationID, re
 	return view, nil
 }
 
-// decide returns a code, an error for the application, or a request to sign in.
+// decide returns a code, an error for the application, a request to sign in, or the question who goes on.
 func (s *Service) decide(ctx context.Context, q *request, session string) (Next, error) {
 	who, err := s.Resolve(ctx, session)
-	switch directory.KindOf(err) {
-	case 0:
-	case directory.KindUnauthenticated:
-		return s.signIn(q)
-	default:
+	nobody := directory.KindOf(err) == directory.KindUnauthenticated
+	if err != nil && !nobody {
 		return Next{}, s.unavailable(q, err)
+	}
+	view, err := s.Viewer.View(ctx, state.Local())
+	switch {
+	case err != nil:
+		return Next{}, s.unavailable(q, err)
+	case nobody && q.resumed: // a page, or a browser that loses its session would go to the identity provider for ever
+		return s.signIn(q, Entrance{Hint: q.Hint, Unknown: q.Unknown})
+	case nobody:
+		return s.signIn(q, q.entrance(view))
+	case !q.expects(who):
+		return s.ask(q, view, who)
 	}
 	if why := who.shutOut(); why != "" {
 		return Next{}, s.toApplication(q, authserver.Refuse(authserver.CodeAccessDenied, "%s", why))
 	}
 	if !q.suits(who) {
-		return s.another(q, who.Session)
+		return s.another(q, who.Session, q.entranceAgain(view, who))
 	}
 	location, err := s.issue(q, who)
 	return Next{Location: location}, err
@@ -191,7 +205,7 @@ func (s *Service) decide(ctx context.Context, q *request, session string) (Next,
 // request, another sign-in would not help, and the application gets an error. There is one exception: if only the time of
 // authentication is missing, the identity provider may be one that never sends it. It is then told to authenticate the person
 // now.
-func (s *Service) another(q *request, session *directory.Session) (Next, error) {
+func (s *Service) another(q *request, session *directory.Session, entrance Entrance) (Next, error) {
 	untold := q.MaxAge > 0 && !q.Again && knownAuthTime(session) == 0
 	switch {
 	case untold:
@@ -200,22 +214,28 @@ func (s *Service) another(q *request, session *directory.Session) (Next, error) 
 		return Next{}, s.toApplication(q, authserver.Refuse(authserver.CodeLoginRequired,
 			"the person who signed in was not asked to authenticate again, or is not the one that was meant"))
 	}
-	return s.signIn(q)
+	return s.signIn(q, entrance)
 }
 
 // signIn asks the person to sign in.
-func (s *Service) signIn(q *request) (Next, error) {
+func (s *Service) signIn(q *request, entrance Entrance) (Next, error) {
 	if q.Silent {
 		return Next{}, s.toApplication(q, authserver.Refuse(authserver.CodeLoginRequired, "nobody is signed in in this browser, or not recently enough"))
 	}
+	kept, err := s.keep(q)
+	return Next{Request: kept, Entrance: entrance}, err
+}
+
+// keep seals a request for its way through the browser.
+func (s *Service) keep(q *request) (string, error) {
 	kept, err := sealText(s.requests, q, "")
 	if err != nil {
-		return Next{}, err
+		return "", err
 	}
 	if len(kept) > maxKept {
-		return Next{}, s.toApplication(q, authserver.Refuse(authserver.CodeInvalidRequest, "the request is too large: shorten state"))
+		return "", s.toApplication(q, authserver.Refuse(authserver.CodeInvalidRequest, "the request is too large: shorten state"))
 	}
-	return Next{Request: kept, Hint: q.hint}, nil
+	return kept, nil
 }
 
 // maxKept leaves room for the name of a cookie, and for the rest of an address.

@@ -125,7 +125,7 @@ func TestAuthorize_signInFirst(t *testing.T) {
 	h := newHarness(t)
 	long := strings.Repeat("s", 2000)
 	next, err := h.Authorize(t.Context(), "nobody", asks("login_hint", "rosa@acme.example", "state", long))
-	if err != nil || next.Location != "" || next.Request == "" || next.Hint != "rosa@acme.example" {
+	if err != nil || next.Location != "" || next.Request == "" || next.Entrance.Hint != "rosa@acme.example" {
 		t.Fatalf("%+v, %v", next, err)
 	}
 	if len(next.Request) > 4096-300 || strings.Contains(next.Request, "billing") {

@@ -100,8 +100,8 @@ func (s *Service) StartURL() string { return s.origin + PathStart }
 // maxReturn bounds an absolute address to go back to: it travels through the sign-in as a path of ours.
 const maxReturn = 700
 
-// ReturnsTo reports whether an absolute address is ours or an application's: its origin is that of our sign-in page, or of a
-// redirect URI. Errors: KindUnavailable.
+// ReturnsTo reports whether an absolute address is ours or an application's: its origin is that of our sign-in page, of a
+// redirect URI or of an initiate_login_uri. Errors: KindUnavailable.
 func (s *Service) ReturnsTo(ctx context.Context, address string) (bool, error) {
 	if len(address) > maxReturn || strings.ContainsFunc(address, unsafe) {
 		return false, nil
@@ -116,6 +116,9 @@ func (s *Service) ReturnsTo(ctx context.Context, address string) (bool, error) {
 	}
 	_, ok, err := s.find(ctx, func(view *state.View) bool {
 		for application := range view.Applications() {
+			if originOf(application.InitiateURI) == origin {
+				return true
+			}
 			for _, uri := range application.RedirectURIs {
 				if originOf(uri) == origin {
 					return true

@@ -44,7 +44,9 @@ type request struct {
 	Asked       directory.Time          `json:"iat"`              // when it first came
 	Seq         uint64                  `json:"seq"`              // of the ledger then: newer sessions were opened for it
 	Expires     directory.Time          `json:"exp"`              // when the application may have forgotten it
-	hint        string                  // login_hint: only the first redirect to the sign-in page needs it
+	Switch      bool                    `json:"switch,omitempty"` // the identity provider knows the browser as somebody else
+	resumed     bool                    // it comes back from a sign-in, or from a page
+	expected
 }
 
 // register checks which application asks and whether it may receive the answer at that address. Until both are certain, errors
@@ -65,7 +67,7 @@ func (s *Service) read(view *state.View, values url.Values) (*request, *authserv
 	q := &request{
 		Application: directory.ApplicationID(values.Get("client_id")), Redirect: values.Get("redirect_uri"),
 		Nonce: values.Get("nonce"), Challenge: values.Get("code_challenge"),
-		Asked: s.now(), Seq: view.Seq(), Expires: s.after(RequestLife), hint: values.Get("login_hint"),
+		Asked: s.now(), Seq: view.Seq(), Expires: s.after(RequestLife),
 	}
 	if state := values.Get("state"); len(state) <= maxState {
 		q.State = state
@@ -101,8 +103,6 @@ func (q *request) readForm(values url.Values) *authserver.Error {
 		return authserver.Refuse(authserver.CodeInvalidRequest, "response_mode must be query")
 	case len(q.Nonce) > maxNonce:
 		return authserver.Refuse(authserver.CodeInvalidRequest, "nonce has more than %d characters", maxNonce)
-	case len(q.hint) > maxLoginHint:
-		q.hint = "" // it is a hint
 	}
 	// PKCE is required for every application (RFC 9700 §2.1.1). Without a method the challenge would be the verifier itself
 	// (RFC 7636 §4.3), which protects nothing.
@@ -164,7 +164,9 @@ func (q *request) readMaxAge(values url.Values) *authserver.Error {
 }
 
 // demand is what the sign-in for a request has to be.
-func (q *request) demand() Demand { return Demand{Login: q.Again, Select: q.Choose, MaxAge: q.MaxAge} }
+func (q *request) demand() Demand {
+	return Demand{Login: q.Again || q.Switch, Select: q.Choose, MaxAge: q.MaxAge}
+}
 
 // clockSkew is tolerated between an identity provider's clock, which stamped auth_time, and ours.
 const clockSkew = directory.Time(60_000_000)

@@ -58,6 +58,20 @@ func (s *Service) begins(application *directory.Application) string {
 	return ""
 }
 
+// BeginsIn is the application's initiate_login_uri with the issuer of another region, and with nothing about the person. Empty: it
+// has none, or this node cannot know.
+func (s *Service) BeginsIn(ctx context.Context, id directory.ApplicationID, region directory.Region) string {
+	view, err := s.Viewer.View(ctx, state.Local())
+	if err != nil {
+		return ""
+	}
+	application, ok := view.Application(id)
+	if !ok || application.InitiateURI == "" {
+		return ""
+	}
+	return withQuery(application.InitiateURI, url.Values{"iss": {region.URL + directory.PathIssuer}})
+}
+
 func onLoopback(origin string) bool {
 	u, err := url.Parse(origin)
 	if err != nil {

@@ -182,11 +182,16 @@ func (g *gatherer) usesApplication(t *testing.T, browser *oidctest.Browser) {
 	eventually(t, "the region has a signing key", func() bool {
 		return strings.Contains(fetch(t.Context(), t, g.Region, g.Nodes[0].URL+"/oidc/jwks"), `"kid"`)
 	})
-	resp, text := g.page(t, browser, "/oidc/authorize?"+url.Values{
+	_, text := g.page(t, browser, "/oidc/authorize?"+url.Values{
 		"response_type": {"code"}, "client_id": {app.ID}, "redirect_uri": {callback}, "scope": {"openid profile email"},
 		"state": {"canary-state-of-the-shop"}, "nonce": {"canary-nonce-of-the-shop"}, "login_hint": {"hint-canary@acme.example"},
 		"code_challenge": {"E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"}, "code_challenge_method": {"S256"},
 	}.Encode(), nil)
+	stay := regexp.MustCompile(`href="([^"]+)">Continue as `).FindStringSubmatch(text)
+	if stay == nil {
+		t.Fatalf("nobody is asked who goes on:\n%s", text)
+	}
+	resp, text := g.page(t, browser, stay[1], nil)
 	back, err := url.Parse(resp.Header.Get("Location"))
 	if err != nil || back.Query().Get("code") == "" {
 		t.Fatalf("the application gets no code: %d to %s\n%s", resp.StatusCode, back, text)
