@@ -58,3 +58,16 @@ func TestRights_ofGuests(t *testing.T) {
 		}
 	}
 }
+
+// A key can sign people out and nothing else; one that may change people still can.
+func TestRights_sessions(t *testing.T) {
+	narrow := api.Caller{Authority: api.Operator, Rights: []string{"sessions:write"}}
+	wide := api.Caller{Authority: api.Operator, Rights: []string{"people:write"}}
+	reader := api.Caller{Authority: api.Operator, Rights: []string{"people:read"}}
+	for _, o := range wantingRights() {
+		ends := slices.Contains([]string{"endSession", "endUserSessions", "endAllSessions"}, o.ID)
+		if o.May(narrow) != ends || ends && (!o.May(wide) || o.May(reader)) {
+			t.Errorf("%s: sessions:write %t, people:write %t, people:read %t", o.ID, o.May(narrow), o.May(wide), o.May(reader))
+		}
+	}
+}

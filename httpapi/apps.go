@@ -84,6 +84,7 @@ type tokensAnswer struct {
 	ExpiresIn   int64  `json:"expires_in"` // seconds
 	IDToken     string `json:"id_token"`
 	Scope       string `json:"scope"`
+	Refresh     string `json:"refresh_token,omitempty"`
 }
 
 // appToken answers POST /oidc/token.
@@ -98,7 +99,7 @@ func (a *server) appToken(c *gin.Context) error {
 	}
 	return openapi.Answer(c, http.StatusOK, tokensAnswer{
 		AccessToken: tokens.Access.Reveal(), TokenType: "Bearer", ExpiresIn: tokens.Expires, IDToken: tokens.ID.Reveal(),
-		Scope: strings.Join(tokens.Scopes, " "),
+		Scope: strings.Join(tokens.Scopes, " "), Refresh: tokens.Refresh.Reveal(),
 	})
 }
 

@@ -13,15 +13,38 @@ import (
 )
 
 // pagePolicy lets a page show our style sheet and mark and send forms, and nothing else: no script at all, but for our own
-// file on the few pages that ask the browser for a passkey (show adds that). Browsers hold a redirect that answers a form
+// file on the few pages that ask the browser for a passkey (policyOf adds that). Browsers hold a redirect that answers a form
 // against form-action, and the answer to the sign-in form leads to an identity provider: anywhere on https, and in dev on
 // http.
 func (a *server) pagePolicy() string {
-	providers := "https:"
+	return policyWith("form-action 'self' " + strings.Join(a.formSchemes(), " ") + "; ")
+}
+
+func policyWith(forms string) string {
+	return "default-src 'none'; style-src 'self'; img-src 'self'; " + forms + "frame-ancestors 'none'; base-uri 'none'"
+}
+
+func (a *server) formSchemes() []string {
 	if a.Dev {
-		providers += " http:"
+		return []string{"https:", "http:"}
 	}
-	return "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self' " + providers + "; frame-ancestors 'none'; base-uri 'none'"
+	return []string{"https:"}
+}
+
+// policyOf is pagePolicy for one page. The redirects after a form of the sign-in or sign-out may end at a mobile or desktop application.
+// Where there is one, these pages go without form-action: a list of all schemes could outgrow a header, and would stop no more than
+// "https:" does.
+func (a *server) policyOf(c *gin.Context, page ui.Page) string {
+	policy := a.pagePolicy()
+	if _, live := page.(ui.Console); live {
+		policy += "; connect-src 'self'" // it fetches itself anew
+	} else if a.Apps != nil && a.Apps.LeadsBeyond(c.Request.Context(), a.formSchemes()) {
+		policy = policyWith("")
+	}
+	if ui.Scripted(page) {
+		policy += "; script-src 'self'"
+	}
+	return policy
 }
 
 func (a *server) frame(title string) ui.Frame {
@@ -36,14 +59,7 @@ func (a *server) show(c *gin.Context, status int, page ui.Page) error {
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	policy := a.pagePolicy()
-	if ui.Scripted(page) {
-		policy += "; script-src 'self'"
-	}
-	if _, live := page.(ui.Console); live {
-		policy += "; connect-src 'self'" // it fetches itself anew
-	}
-	h.Set("Content-Security-Policy", policy)
+	h.Set("Content-Security-Policy", a.policyOf(c, page))
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	c.Writer.WriteHeader(status)
 	_, _ = c.Writer.Write(body.Bytes()) // a lost client is nobody's error

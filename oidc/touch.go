@@ -54,6 +54,9 @@ func (t *touches) take() []command.TouchSessions {
 	return batches
 }
 
+// Use notes that a session is used without its cookie, by an application.
+func (s *Service) Use(session *directory.Session) { s.touch(session, s.now()) }
+
 // touch notes that a session is used, where that is worth a write.
 func (s *Service) touch(session *directory.Session, now directory.Time) {
 	if session.TouchDue(now) && !s.touches.note(session.Hash, now) {

@@ -42,13 +42,13 @@ func TestSigningKeys(t *testing.T) {
 		w.Advance(24 * time.Hour)
 	}
 	for use, want := range map[directory.KeyUse]int{
-		directory.KeyIDToken: 3, directory.KeyClientAssertion: 3, directory.KeyCertificate: 1,
+		directory.KeyIDToken: 3, directory.KeyIDTokenRSA: 3, directory.KeyClientAssertion: 3, directory.KeyCertificate: 1,
 	} {
 		if n := w.keyCount(use); n != want {
 			t.Errorf("%d keys for %s after 61 days, want %d", n, use, want)
 		}
 	}
-	if made != 7 {
+	if made != 10 {
 		t.Errorf("%d keys made", made)
 	}
 }
@@ -99,6 +99,10 @@ func TestSigningKeys_olderMembers(t *testing.T) {
 	k := w.newKeys(&made)
 	if err := k.run(t.Context()); err != nil || made != 0 {
 		t.Errorf("%d keys made, error %v", made, err)
+	}
+	w.Must("", &command.RaiseLevel{Level: command.SeventhLevel})
+	if err := k.run(t.Context()); err != nil || made != 3 || w.keyCount(directory.KeyIDTokenRSA) != 0 {
+		t.Errorf("beside v0.8: %d keys made, error %v", made, err)
 	}
 }
 

@@ -26,7 +26,7 @@ func (a *Application) validateReturn(field, uri string) error {
 	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil || strings.Contains(uri, "#"):
 		return Errorf(KindInvalid, field, "redirect URI %q must be https, http on loopback, or like com.example.app:/callback", uri)
 	case !a.Public():
-		return Errorf(KindInvalid, field, "redirect URI %q leads to people's devices, which keep no secret: register a public application", uri)
+		return Errorf(KindInvalid, field, "redirect URI %q must be https, or http on loopback; only a public application has a scheme of its own", uri)
 	}
 	return nil
 }

@@ -88,6 +88,16 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
+// SealSame is Seal for what every node has to say alike: the same plaintext and aad give the same bytes under the same active key, so
+// whoever sees two messages learns whether they are equal. The salt follows from the message, which so has a key of its own and needs
+// no nonce. It costs two derivations.
+func (b *Box) SealSame(dst, plaintext, aad []byte) []byte {
+	info := joinParts("domicile salt", string(aad), string(plaintext))
+	s := b.sealerOf(boxFormat, expand(b.keys[b.active], string(info), saltSize))
+	var nonce [nonceSize]byte
+	return s.aead.Seal(append(append(dst, s.header[:]...), nonce[:]...), nonce[:], plaintext, aad)
+}
+
 // Open appends the plaintext to dst and returns the longer slice. Errors: ErrUnknownKey, ErrNotAuthentic. dst and sealed
 // must not overlap.
 func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
@@ -136,10 +146,16 @@ func (b *Box) renew(worn *sealer) *sealer {
 }
 
 func (b *Box) newSealer(format byte) *sealer {
+	var salt [saltSize]byte
+	_, _ = rand.Read(salt[:])
+	return b.sealerOf(format, salt[:])
+}
+
+func (b *Box) sealerOf(format byte, salt []byte) *sealer {
 	s := &sealer{}
 	s.header[0] = format
 	copy(s.header[1:], b.active[:])
-	_, _ = rand.Read(s.header[1+len(b.active):])
+	copy(s.header[1+len(b.active):], salt)
 	aead, err := b.derive(b.active, s.header)
 	if err != nil {
 		panic(err) // the active key is always in the ring

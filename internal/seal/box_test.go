@@ -186,3 +186,24 @@ func BenchmarkKeyring_Open(b *testing.B) {
 		}
 	}
 }
+
+func TestBox_SealSame(t *testing.T) {
+	ring := GenerateKeyring()
+	one, other := ring.Box("token"), ring.Box("token")
+	sealed := one.SealSame(nil, []byte("ab"), []byte("c"))
+	if plain, err := other.Open(nil, sealed, []byte("c")); err != nil || string(plain) != "ab" {
+		t.Errorf("opened %q, %v", plain, err)
+	}
+	if !bytes.Equal(sealed, other.SealSame(nil, []byte("ab"), []byte("c"))) {
+		t.Error("two nodes seal it differently")
+	}
+	const head = 1 + 4 + 32 // the key follows from it, and the nonce is always the same
+	for name, another := range map[string][]byte{
+		"plaintext": one.SealSame(nil, []byte("ax"), []byte("c")), "aad": one.SealSame(nil, []byte("ab"), []byte("x")),
+		"border": one.SealSame(nil, []byte("b"), []byte("ca")), "purpose": ring.Box("other").SealSame(nil, []byte("ab"), []byte("c")),
+	} {
+		if bytes.Equal(another[:head], sealed[:head]) {
+			t.Errorf("another %s has the same salt", name)
+		}
+	}
+}

@@ -39,7 +39,7 @@ func (s *Service) tell(ctx context.Context, message *directory.Message) (address
 		return "", "", nil
 	}
 	now := s.now()
-	token, err := s.sign(view, typeLogoutToken, logoutToken{
+	token, err := s.sign(view, application, typeLogoutToken, logoutToken{
 		Issuer: s.issuer, Audience: application.ID, Subject: message.Subject, Session: message.Detail, ID: s.NewID(),
 		Issued: seconds(now), Expires: seconds(s.after(TokenLife)), Events: map[string]struct{}{eventLogout: {}},
 	})

@@ -17,10 +17,12 @@ const (
 	scopeProfile = "profile"
 	scopeEmail   = "email"
 	scopePhone   = "phone"
+	// scopeOffline (§11) changes nothing: the operator decides which applications get refresh tokens. Libraries want it confirmed.
+	scopeOffline = "offline_access"
 )
 
 // allScopes lists them.
-var allScopes = []string{scopeOpenID, scopeProfile, scopeEmail, scopePhone}
+var allScopes = []string{scopeOpenID, scopeProfile, scopeEmail, scopePhone, scopeOffline}
 
 // maxTeams bounds the teams in an ID token, which comes back in the address of a logout, and in a header; proxies take a few
 // KiB of either. maxTeamsAsked bounds those in a userinfo answer.

@@ -13,5 +13,8 @@
 // token is judged by the live session at every use: so a deactivation reaches applications at once where they ask, and within
 // TokenLife where they believe what they hold.
 //
+// Refresh tokens are sealed too, and judged by the live session. Of those of public applications, which rotate, the session keeps
+// which one is next (directory.RefreshChain).
+//
 // A break-glass session is for the settings of connections only: no application hears of it.
 package apps

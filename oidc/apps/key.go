@@ -4,17 +4,24 @@ import (
 	"crypto"
 	"encoding/json"
 	"fmt"
+	"io"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/cryptosigner"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
 
-const algorithm = string(jose.ES256)
+// keyUses are those of the keys that sign for applications, one for each algorithm.
+var keyUses = []directory.KeyUse{directory.KeyIDToken, directory.KeyIDTokenRSA}
+
+// algorithms are those that applications choose from.
+var algorithms = []jose.SignatureAlgorithm{directory.AlgorithmEC, directory.AlgorithmRSA}
 
 // keys remembers opened private keys by kid: opening one costs more than a signature.
 type keys struct {
@@ -29,8 +36,8 @@ func (s *Service) keyPlace(id string) seal.Place {
 
 // signingKey returns the key to sign with now, and its kid. A job of the leader makes the keys; a new region has none for a
 // moment.
-func (s *Service) signingKey(view *state.View) (crypto.Signer, string, error) {
-	key, ok := directory.Signer(view.SigningKeys(directory.KeyIDToken), s.now())
+func (s *Service) signingKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
+	key, ok := directory.Signer(view.SigningKeys(use), s.now())
 	if !ok {
 		return nil, "", directory.Unavailable(time.Second, nil, "the region has no signing key yet")
 	}
@@ -55,33 +62,40 @@ func (s *Service) open(key *directory.SigningKey) (crypto.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.keys.opened == nil || len(s.keys.opened) >= directory.MaxSigningKeys {
+	if s.keys.opened == nil || len(s.keys.opened) >= len(keyUses)*directory.MaxSigningKeys {
 		s.keys.opened = make(map[string]crypto.Signer)
 	}
 	s.keys.opened[key.ID] = signer
 	return signer, nil
 }
 
-// sign returns claims as a JWT of a type (RFC 8725 §3.11: a token of one type is never taken for one of another).
-func (s *Service) sign(view *state.View, typ string, claims any) (string, error) {
-	key, kid, err := s.signingKey(view)
+// sign returns claims as a JWT for an application, of a type (RFC 8725 §3.11: a token of one type is never taken for one of another).
+func (s *Service) sign(view *state.View, a *directory.Application, typ string, claims any) (string, error) {
+	key, kid, err := s.signingKey(view, a.KeyUse())
 	if err != nil {
 		return "", err
 	}
-	text, err := signWith(key, kid, typ, claims)
+	text, err := signWith(key, a.KeyUse().Algorithm(), kid, typ, claims)
 	if err != nil {
 		return "", &directory.Error{Kind: directory.KindInternal, Err: fmt.Errorf("sign: %w", err)}
 	}
 	return text, nil
 }
 
-func signWith(key crypto.Signer, kid, typ string, claims any) (string, error) {
+// steady is a key that gives the same signature for the same claims (RFC 6979), so that any node can repeat an answer.
+type steady struct{ crypto.Signer }
+
+func (k steady) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
+	return k.Signer.Sign(nil, digest, options)
+}
+
+func signWith(key crypto.Signer, algorithm, kid, typ string, claims any) (string, error) {
 	payload, err := json.Marshal(claims)
 	if err != nil {
 		return "", err
 	}
 	options := new(jose.SignerOptions).WithType(jose.ContentType(typ)).WithHeader(jose.HeaderKey("kid"), kid)
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, options)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(algorithm), Key: cryptosigner.Opaque(steady{key})}, options)
 	if err != nil {
 		return "", err
 	}
@@ -107,7 +121,7 @@ func (s *Service) readHint(view *state.View, text string) (hint, bool) {
 	if text == "" || len(text) > maxHintToken {
 		return hint{}, false
 	}
-	token, err := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.ES256})
+	token, err := jose.ParseSignedCompact(text, algorithms)
 	if err != nil || len(token.Signatures) != 1 {
 		return hint{}, false
 	}
@@ -115,7 +129,7 @@ func (s *Service) readHint(view *state.View, text string) (hint, bool) {
 	if header.ExtraHeaders[jose.HeaderType] != typeIDToken {
 		return hint{}, false
 	}
-	for _, key := range view.SigningKeys(directory.KeyIDToken) {
+	for _, key := range slices.Concat(view.SigningKeys(directory.KeyIDToken), view.SigningKeys(directory.KeyIDTokenRSA)) {
 		var public jose.JSONWebKey
 		if key.ID != header.KeyID || json.Unmarshal([]byte(key.Public), &public) != nil {
 			continue

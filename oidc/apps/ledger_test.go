@@ -70,7 +70,7 @@ func newHarness(t testing.TB) *harness {
 // node makes a service of the same region.
 func (h *harness) node(ring *seal.Keyring) *apps.Service {
 	return apps.New(apps.Deps{
-		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve,
+		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve, Use: h.use,
 		HTTP:   http.DefaultClient,
 		Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://Login.eu.example.com:443/login"},
 	})
@@ -89,6 +89,13 @@ func (h *harness) resolve(ctx context.Context, cookie string) (apps.Who, error) 
 	o, _ := view.Organization(session.Organization)
 	user, _ := o.UserByNumber(session.UserNumber)
 	return apps.Who{User: user, Organization: o.Record(), Session: session}, nil
+}
+
+// use is what the sign-in service does, a little later.
+func (h *harness) use(session *directory.Session) {
+	if now := directory.Time(h.Now().UnixMicro()); session.TouchDue(now) {
+		h.Must("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: session.Hash, At: now}}})
+	}
 }
 
 // Now is the ledger's, not the service's way to ask for it.
@@ -135,10 +142,21 @@ func (h *harness) put(p *command.PutApplication) {
 	h.Must("", p)
 }
 
-// key makes a signing key and returns its id.
-func (h *harness) key() string {
+// choose changes what is chosen about an application.
+func (h *harness) choose(id directory.ApplicationID, change func(*directory.ApplicationFields)) {
 	h.t.Helper()
-	private, err := seal.NewSigningKey("ES256")
+	a, _ := h.FSM.View().Application(id)
+	p := &command.PutApplication{ID: id, SecretHash: a.SecretHash, ApplicationFields: a.ApplicationFields}
+	change(&p.ApplicationFields)
+	h.put(p)
+}
+
+// key makes a signing key and returns its id.
+func (h *harness) key() string { return h.keyFor(directory.KeyIDToken) }
+
+func (h *harness) keyFor(use directory.KeyUse) string {
+	h.t.Helper()
+	private, err := seal.NewSigningKey(use.Algorithm())
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -147,10 +165,10 @@ func (h *harness) key() string {
 		h.t.Fatal(err)
 	}
 	id, expect := seal.NewID(), ""
-	if keys := h.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) > 0 {
+	if keys := h.FSM.View().SigningKeys(use); len(keys) > 0 {
 		expect = keys[len(keys)-1].ID
 	}
-	public, err := json.Marshal(jose.JSONWebKey{Key: signer.Public(), KeyID: id, Algorithm: "ES256", Use: "sig"})
+	public, err := json.Marshal(jose.JSONWebKey{Key: signer.Public(), KeyID: id, Algorithm: use.Algorithm(), Use: "sig"})
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -158,7 +176,7 @@ func (h *harness) key() string {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	h.Must("", &command.PutSigningKey{ID: id, Use: directory.KeyIDToken, Private: sealed, Public: string(public), Expect: expect})
+	h.Must("", &command.PutSigningKey{ID: id, Use: use, Private: sealed, Public: string(public), Expect: expect})
 	return id
 }
 
@@ -273,7 +291,7 @@ func (h *harness) claims(text string) (typ string, claims map[string]any) {
 	if err := json.Unmarshal(raw, &keys); err != nil {
 		h.t.Fatal(err)
 	}
-	token, err := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.ES256})
+	token, err := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.ES256, jose.RS256})
 	if err != nil {
 		h.t.Fatal(err)
 	}

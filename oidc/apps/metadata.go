@@ -3,6 +3,8 @@ package apps
 import (
 	"context"
 	"encoding/json"
+	"reflect"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -58,21 +60,28 @@ func (s *Service) Metadata() Metadata {
 		Scopes:                allScopes,
 		ResponseTypes:         []string{"code"},
 		ResponseModes:         []string{"query"},
-		GrantTypes:            []string{grantCode},
+		GrantTypes:            []string{grantCode, grantRefresh},
 		SubjectTypes:          []string{"public"},
-		Algorithms:            []string{algorithm},
+		Algorithms:            []string{directory.AlgorithmEC, directory.AlgorithmRSA},
 		AuthMethods:           []string{"client_secret_basic", "client_secret_post", "none"},
 		ChallengeMethods:      []string{methodS256},
 		Prompts:               []string{promptNone, promptLogin, promptSelect},
-		Claims: []string{
-			"iss", "sub", "aud", "exp", "iat", "nonce", "at_hash", "auth_time", "acr", "amr", "sid", "session_expiry", "name",
-			"preferred_username", "email", "email_verified", "phone_number", "phone_number_verified", "organization", "organization_role",
-			"teams", "teams_truncated",
-		},
-		IssuerInResponse:   true,
-		BackChannelLogout:  true,
-		BackChannelSession: true,
+		Claims:                claimNames(),
+		IssuerInResponse:      true,
+		BackChannelLogout:     true,
+		BackChannelSession:    true,
 	}
+}
+
+// claimNames lists all that an ID token can have, so that no claim is forgotten in the metadata.
+func claimNames() []string {
+	var names []string
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[idToken]()) {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // KeySet is a JSON Web Key Set (RFC 7517 §5).
@@ -80,15 +89,18 @@ type KeySet struct {
 	Keys []json.RawMessage `json:"keys"`
 }
 
-// KeySet returns the public keys whose signatures may be believed now. Errors: KindUnavailable.
+// KeySet returns the public keys whose signatures may be believed now. Those of RS256 are there before any application chooses it:
+// libraries keep key sets. Errors: KindUnavailable.
 func (s *Service) KeySet(ctx context.Context) (KeySet, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return KeySet{}, err
 	}
 	set := KeySet{Keys: []json.RawMessage{}}
-	for _, key := range directory.Published(view.SigningKeys(directory.KeyIDToken), s.now()) {
-		set.Keys = append(set.Keys, json.RawMessage(key.Public))
+	for _, use := range keyUses {
+		for _, key := range directory.Published(view.SigningKeys(use), s.now()) {
+			set.Keys = append(set.Keys, json.RawMessage(key.Public))
+		}
 	}
 	return set, nil
 }

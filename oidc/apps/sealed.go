@@ -16,12 +16,17 @@ const maxSealed = 4 << 10
 
 var errSealed = errors.New("not sealed here")
 
-func sealText(box *seal.Box, v any, aad string) (string, error) {
+// sealer is Seal or SealSame of a box.
+type sealer func(dst, plaintext, aad []byte) []byte
+
+func sealText(box *seal.Box, v any, aad string) (string, error) { return sealWith(box.Seal, v, aad) }
+
+func sealWith(how sealer, v any, aad string) (string, error) {
 	plain, err := json.Marshal(v)
 	if err != nil {
 		return "", &directory.Error{Kind: directory.KindInternal, Err: err}
 	}
-	return base64.RawURLEncoding.EncodeToString(box.Seal(nil, plain, []byte(aad))), nil
+	return base64.RawURLEncoding.EncodeToString(how(nil, plain, []byte(aad))), nil
 }
 
 // openText reads what sealText made with the same box and additional data. Several texts may open to the same value, so a

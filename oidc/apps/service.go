@@ -54,7 +54,8 @@ type Deps struct {
 	// Resolve finds the user of a session cookie. The error is a *directory.Error: KindUnauthenticated if the cookie is not
 	// valid, KindUnavailable if this node cannot know.
 	Resolve  func(ctx context.Context, cookie string) (Who, error)
-	NewID    func() string // seal.NewID
+	Use      func(*directory.Session) // notes that a session is not idle
+	NewID    func() string            // seal.NewID
 	Now      func() time.Time
 	Registry prometheus.Registerer // nil: not measured
 }
@@ -68,6 +69,7 @@ type Service struct {
 	farewells *seal.Box
 	codes     *seal.Box
 	tokens    *seal.Box
+	refreshes *seal.Box
 	keys      keys
 	outcomes  *prometheus.CounterVec
 }
@@ -80,7 +82,7 @@ func New(deps Deps) *Service {
 	s := &Service{
 		Deps: deps, issuer: deps.Region.URL + directory.PathIssuer, origin: originOf(deps.Region.LoginURL),
 		requests: box("application request"), farewells: box("application farewell"),
-		codes: box("application code"), tokens: box("application access token"),
+		codes: box("application code"), tokens: box("application access token"), refreshes: box("application refresh token"),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_app_requests_total",
 			Help: "Requests of applications and of people on their way to them, by what was asked for and outcome (ok, " +
@@ -123,7 +125,7 @@ func (s *Service) find(ctx context.Context, look func(*state.View) bool) (*state
 }
 
 // originOf cuts an absolute URL down to scheme and authority, in lower case and without the scheme's own port (RFC 6454 §4);
-// empty for what has none.
+// empty for what is no address of the web.
 func originOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Hostname() == "" {
@@ -135,6 +137,8 @@ func originOf(address string) string {
 		host = strings.TrimSuffix(host, ":443")
 	case "http":
 		host = strings.TrimSuffix(host, ":80")
+	default:
+		return ""
 	}
 	return scheme + "://" + host
 }

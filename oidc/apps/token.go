@@ -1,10 +1,12 @@
 package apps
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
+	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -13,13 +15,17 @@ import (
 	"domicile/internal/seal"
 )
 
-const grantCode = "authorization_code"
+const (
+	grantCode    = "authorization_code"
+	grantRefresh = "refresh_token"
+)
 
-// Tokens is what a code buys (OpenID Connect Core §3.1.3.3).
+// Tokens is what a code or a refresh token buys (OpenID Connect Core §3.1.3.3).
 type Tokens struct {
 	Access  seal.Secret
 	ID      seal.Secret
-	Expires int64 // seconds from now, of both
+	Expires int64       // seconds from now, of both
+	Refresh seal.Secret // empty: the application gets none
 	Scopes  []string
 }
 
@@ -31,7 +37,7 @@ type access struct {
 	Expires     directory.Time          `json:"exp"`
 }
 
-// Token answers a token request (RFC 6749 §4.1.3). Errors: *authserver.Error without Redirect, KindUnavailable.
+// Token answers a token request. Errors: *authserver.Error without Redirect, KindUnavailable.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.count("token", &err)
 	if fault := authserver.Once(r.Form); fault != nil {
@@ -45,28 +51,44 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 	if err != nil {
 		return Tokens{}, err
 	}
-	if r.Form.Get("grant_type") != grantCode {
-		return Tokens{}, authserver.Refuse(authserver.CodeUnsupportedGrant, "grant_type must be "+grantCode)
+	switch r.Form.Get("grant_type") {
+	case grantCode:
+		return s.redeem(ctx, view, application, &r)
+	case grantRefresh:
+		return s.refresh(ctx, view, application, &r)
 	}
+	return Tokens{}, authserver.Refuse(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode, grantRefresh)
+}
+
+// redeem gives tokens for a code (RFC 6749 §4.1.3).
+func (s *Service) redeem(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
 	var c code
-	if err := openText(s.codes, r.Form.Get("code"), string(application.ID), &c); err != nil || s.now() >= c.Expires {
+	if err := openText(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
 		return Tokens{}, authserver.Refuse(authserver.CodeInvalidGrant, "the code is not accepted: it has expired or is of another client")
 	}
-	if fault := bound(&r, &c); fault != nil {
+	if fault := bound(r, &c); fault != nil {
 		return Tokens{}, fault
 	}
 	who, o, ok := s.behind(view, directory.Hash(c.Session))
 	if !ok {
 		return Tokens{}, errEnded()
 	}
+	if !a.RefreshTokens {
+		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
+	}
 	// What can fail on our side comes before the code is used up.
-	if tokens, err = s.mint(view, o, who, application, &c); err != nil {
+	tokens, err := s.mint(view, o, who, a, terms{scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal})
+	if err != nil {
 		return Tokens{}, err
 	}
-	if err := s.join(ctx, application, who.Session, &c); err != nil {
+	seq, err := s.join(ctx, a, who.Session, &c)
+	if err != nil {
 		return Tokens{}, err
 	}
-	return tokens, nil
+	if a.RefreshTokens {
+		tokens.Refresh, err = s.sealRefresh(a, refreshToken{Session: c.Session, Scopes: c.Scopes, Chain: seq})
+	}
+	return tokens, err
 }
 
 func errEnded() *authserver.Error {
@@ -88,45 +110,51 @@ func bound(r *authserver.Request, c *code) *authserver.Error {
 	return nil
 }
 
-// join consumes the code, and makes sure that the application hears when the session ends.
-func (s *Service) join(ctx context.Context, a *directory.Application, session *directory.Session, c *code) error {
-	result, err := s.Proposer.Propose(ctx, command.Command{
-		Organization: session.Organization, Actor: "application:" + string(a.ID),
-		Payload: &command.JoinSession{
-			Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
-			Code: sha256.Sum256([]byte("application code " + c.ID)),
-		},
+// join consumes the code, and makes sure that the application hears when the session ends. It returns the seq of that.
+func (s *Service) join(ctx context.Context, a *directory.Application, session *directory.Session, c *code) (uint64, error) {
+	result, err := s.proposeFor(ctx, a, session, &command.JoinSession{
+		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
+		Code: sha256.Sum256([]byte("application code " + c.ID)), Chain: a.RefreshTokens && a.Public(),
 	})
-	if err == nil {
-		err = result.Err()
-	}
 	switch directory.KindOf(err) {
-	case 0:
-		return nil
 	case directory.KindReplayed:
-		return authserver.Refuse(authserver.CodeInvalidGrant, "the code was used before")
+		return 0, authserver.Refuse(authserver.CodeInvalidGrant, "the code was used before")
 	case directory.KindUnauthenticated, directory.KindNotFound:
-		return errEnded()
+		return 0, errEnded()
 	}
-	return err
+	return result.Seq, err
 }
 
-// mint makes both tokens.
-func (s *Service) mint(view *state.View, o *state.Organization, who Who, a *directory.Application, c *code) (Tokens, error) {
-	now := s.now()
-	expires := min(s.after(TokenLife), who.Session.Expires)
-	text, err := sealText(s.tokens, access{Session: c.Session, Application: a.ID, Scopes: c.Scopes, Expires: expires}, "")
+// proposeFor tells the ledger what an application does with a session.
+func (s *Service) proposeFor(ctx context.Context, a *directory.Application, session *directory.Session, p command.Payload) (command.Result, error) {
+	result, err := s.Proposer.Propose(ctx, command.Command{Organization: session.Organization, Actor: "application:" + string(a.ID), Payload: p})
+	return result, cmp.Or(err, result.Err())
+}
+
+// terms are those of one answer of the token endpoint.
+type terms struct {
+	scopes []string
+	nonce  string
+	issued directory.Time
+	seal   sealer // of the access token
+}
+
+// mint makes the access token and the ID token.
+func (s *Service) mint(view *state.View, o *state.Organization, who Who, a *directory.Application, t terms) (Tokens, error) {
+	expires := min(t.issued+directory.Time(TokenLife.Microseconds()), who.Session.Expires)
+	text, err := sealWith(t.seal, access{Session: who.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires}, "")
 	if err != nil {
 		return Tokens{}, err
 	}
-	signed, err := s.sign(view, typeIDToken, idToken{
-		Claims: s.claimsOf(o, who, c.Scopes, maxTeams), Issuer: s.issuer, Audience: a.ID,
-		Issued: seconds(now), Expires: seconds(expires), Nonce: c.Nonce, AccessHash: halfHash(text),
+	signed, err := s.sign(view, a, typeIDToken, idToken{
+		Claims: s.claimsOf(o, who, t.scopes, maxTeams), Issuer: s.issuer, Audience: a.ID,
+		Issued: seconds(t.issued), Expires: seconds(expires), Nonce: t.nonce, AccessHash: halfHash(text),
 	})
 	if err != nil {
 		return Tokens{}, err
 	}
-	return Tokens{seal.NewSecret(text), seal.NewSecret(signed), seconds(expires) - seconds(now), c.Scopes}, nil
+	left := seconds(expires - max(t.issued, s.now()) + 999_999) // a second that has begun counts
+	return Tokens{Access: seal.NewSecret(text), ID: seal.NewSecret(signed), Expires: left, Scopes: t.scopes}, nil
 }
 
 // behind finds the person behind the hash of a session cookie, if the session is open.

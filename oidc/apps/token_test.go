@@ -191,7 +191,7 @@ func TestToken_refused(t *testing.T) {
 		"huge code":               {authserver.CodeInvalidGrant, "", []string{"code", strings.Repeat("A", 60_000)}},
 		"other client":            {authserver.CodeInvalidGrant, "", []string{"client_id", string(spa), "client_secret", ""}},
 		"no grant":                {authserver.CodeUnsupportedGrant, "", []string{"grant_type", ""}},
-		"refresh":                 {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "refresh_token"}},
+		"password":                {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "password"}},
 		"client credentials":      {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "client_credentials"}},
 		"wrong secret":            {authserver.CodeInvalidClient, "", []string{"client_secret", "wrong"}},
 		"no secret":               {authserver.CodeInvalidClient, "", []string{"client_secret", ""}},

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -43,7 +44,7 @@ func TestApp(t *testing.T) {
 		t.Fatalf("rotated %+v", rotated)
 	}
 	s.fails(1, "is not finished", "app", "rotate-secret", made.ID)
-	if out := s.run("app", "rotate-secret", made.ID, "--finish"); !strings.Contains(out, "rotating          no") || strings.Contains(out, "client secret") {
+	if out := s.run("app", "rotate-secret", made.ID, "--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
 		t.Fatalf("finished\n%s", out)
 	}
 	if out := s.run("app", "get", made.ID); !strings.Contains(out, "https://billing.example/logout") || strings.Contains(out, "client secret") {
@@ -55,5 +56,25 @@ func TestApp(t *testing.T) {
 	s.json(&public, "app", "create", "--name", "SPA", "--redirect-uri", "https://spa.example/", "--public")
 	if public.Secret != "" || !public.Public {
 		t.Fatalf("public %+v", public)
+	}
+}
+
+func TestApp_tokens(t *testing.T) {
+	s := newShell(t)
+	create := []string{"app", "create", "--name", "Phone", "--redirect-uri", "com.example.app:/callback"}
+	s.fails(1, "only a public application", create...)
+	var a api.CreatedApplication
+	s.json(&a, append(create, "--public")...)
+	if a.Algorithm != "ES256" || a.RefreshTokens {
+		t.Fatalf("made %+v", a)
+	}
+	s.run("app", "update", a.ID, "--id-token-algorithm", "rs256", "--refresh-tokens")
+	s.json(&a, "app", "update", a.ID, "--name", "Telephone")
+	if a.Algorithm != "RS256" || !a.RefreshTokens {
+		t.Fatalf("chosen %+v", a)
+	}
+	s.json(&a, "app", "update", a.ID, "--id-token-algorithm", "ES256", "--refresh-tokens=false")
+	if a.Algorithm != "ES256" || a.RefreshTokens {
+		t.Fatalf("taken back %+v", a)
 	}
 }

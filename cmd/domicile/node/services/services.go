@@ -116,7 +116,7 @@ func New(p Parts) (*Services, error) {
 	}
 	s.Apps = apps.New(apps.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: place, Region: p.Region, HTTP: p.Applications,
-		Resolve: whoFor(s.SignIn), NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
+		Resolve: whoFor(s.SignIn), Use: s.SignIn.Use, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
 	})
 	s.HTTP = httpapi.Deps{
 		SCIM: engine, OAuth: tokens, SignIn: s.SignIn, Console: s.Console, Apps: s.Apps, Local: s.Local,

@@ -1,0 +1,80 @@
+package apps_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"domicile/fsm/directory"
+	"domicile/oidc/apps"
+)
+
+// signedBy checks a token's signature, and returns its algorithm and key.
+func (h *harness) signedBy(text string) string {
+	h.t.Helper()
+	h.claims(text)
+	token, _ := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.ES256, jose.RS256})
+	return token.Signatures[0].Protected.Algorithm + " " + token.Signatures[0].Protected.KeyID
+}
+
+// An application that chooses RS256 has it at once, with a key set that it fetched before, in all that is signed for it.
+func TestToken_RS256(t *testing.T) {
+	h := newHarness(t)
+	ec, rsa := h.FSM.View().SigningKeys(directory.KeyIDToken)[0], h.keyFor(directory.KeyIDTokenRSA)
+	set, err := h.KeySet(t.Context())
+	if err != nil || len(set.Keys) != 2 || string(set.Keys[0]) != ec.Public || !strings.Contains(string(set.Keys[1]), rsa) {
+		t.Fatalf("keys %s, %v", set.Keys, err)
+	}
+	cookie := h.signIn(rosa, h.Now())
+	before := h.tokens(cookie).ID.Reveal()
+	address, posts := receiver(t, http.StatusOK)
+	h.choose(billing, func(a *directory.ApplicationFields) { a.Algorithm, a.BackChannelURI = "RS256", address })
+	after := h.tokens(cookie).ID.Reveal()
+	if h.signedBy(before) != "ES256 "+ec.ID || h.signedBy(after) != "RS256 "+rsa {
+		t.Errorf("signed by %s, then by %s", h.signedBy(before), h.signedBy(after))
+	}
+	for _, hint := range []string{before, after} {
+		if bye, err := h.Logout(t.Context(), cookie, url.Values{"id_token_hint": {hint}}); err != nil || bye.Ask {
+			t.Errorf("%s is no hint: %+v, %v", h.signedBy(hint), bye, err)
+		}
+	}
+	if err := h.DeliverLogout(t.Context(), &directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
+		t.Fatal(err)
+	}
+	if got := h.signedBy(posts()[0].Get("logout_token")); got != "RS256 "+rsa {
+		t.Errorf("the logout is signed by %s", got)
+	}
+
+	next := h.keyFor(directory.KeyIDTokenRSA)
+	for _, want := range []string{rsa, next} {
+		if got := h.signedBy(h.tokens(cookie).ID.Reveal()); got != "RS256 "+want {
+			t.Errorf("signed by %s, want %s", got, want)
+		}
+		h.Advance(time.Hour + time.Minute)
+	}
+}
+
+// Discovery names every claim, and all else that is offered.
+func TestMetadata_namesAll(t *testing.T) {
+	h := newHarness(t)
+	want := []string{"iss", "aud", "iat", "exp", "nonce", "at_hash"}
+	for field := range reflect.TypeFor[apps.Claims]().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		want = append(want, name)
+	}
+	m := h.Metadata()
+	if !slices.Equal(slices.Sorted(slices.Values(m.Claims)), slices.Sorted(slices.Values(want))) || !slices.Contains(m.Claims, "teams_endpoint") {
+		t.Errorf("claims %v, want %v", m.Claims, want)
+	}
+	got, _ := json.Marshal([][]string{m.Algorithms, m.GrantTypes, m.Scopes})
+	if string(got) != `[["ES256","RS256"],["authorization_code","refresh_token"],["openid","profile","email","phone","offline_access"]]` {
+		t.Errorf("offered: %s", got)
+	}
+}
