@@ -48,7 +48,7 @@ func TestToken_RS256(t *testing.T) {
 	if err := h.DeliverLogout(t.Context(), &directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := h.signedBy(posts()[0].Get("logout_token")); got != "RS256 "+rsa {
+	if got := h.signedBy(strings.TrimPrefix(posts()[0], "logout_token=")); got != "RS256 "+rsa {
 		t.Errorf("the logout is signed by %s", got)
 	}
 
