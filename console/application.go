@@ -25,7 +25,10 @@ func (s *Service) showApplication(a *directory.Application) api.Application {
 }
 
 // chooseForApplication gives an application the chosen fields, if it can have them.
-func chooseForApplication(a *directory.Application, in *api.ApplicationFields) error {
+func chooseForApplication(at api.At, a *directory.Application, in *api.ApplicationFields) error {
+	if err := ledger.MayList(at, in.Attributes, a.Attributes); err != nil {
+		return err
+	}
 	a.ApplicationFields = directory.ApplicationFields(*in)
 	a.Name, a.Description = strings.TrimSpace(a.Name), strings.TrimSpace(a.Description)
 	if a.Algorithm == directory.AlgorithmEC {
@@ -42,7 +45,7 @@ func (s *Service) createApplication(ctx context.Context, at api.At, in api.NewAp
 	if !in.Public {
 		secret, a.SecretHash = s.mintApplicationSecret()
 	}
-	if err := chooseForApplication(a, &in.ApplicationFields); err != nil {
+	if err := chooseForApplication(at, a, &in.ApplicationFields); err != nil {
 		return api.CreatedApplication{}, err
 	}
 	if err := s.putApplication(ctx, at, a); err != nil {
@@ -90,7 +93,7 @@ func (s *Service) updateApplication(ctx context.Context, at api.At, in api.Patch
 		if err != nil {
 			return err
 		}
-		return chooseForApplication(a, &chosen)
+		return chooseForApplication(at, a, &chosen)
 	})
 }
 

@@ -26,6 +26,7 @@ func TestFields_areKept(t *testing.T) {
 		SCIMPaused: true, Principal: "Okta", TokenMode: "single", DeletePolicy: "deactivate", Plan: "business",
 		SignIn:     api.SignInPolicy{SessionLifetime: 3600, SessionIdle: 600, RequireSSO: true},
 		BreakGlass: []string{"it@acme.example"}, Phone: api.PhonePolicy{MayChange: true, MustConfirm: true}, Suspended: true,
+		ReferenceID: "42", Withheld: []string{"manager"},
 	}
 	id := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
 	expires := h.ledger.Now().AddDate(1, 0, 0).UTC().Truncate(time.Microsecond)

@@ -36,7 +36,7 @@ func (s *Service) inviteUser(ctx context.Context, at api.At, in api.NewUser) (ap
 	if err != nil {
 		return api.User{}, err
 	}
-	made := showUser(o, &directory.User{
+	made := showUser(at, o, &directory.User{
 		ID: id, Source: directory.SourceInvited, Active: fields.Active, UserName: fields.UserName, DisplayName: fields.DisplayName,
 		Emails: fields.Emails, Created: result.Created, Modified: result.Modified,
 	})

@@ -35,8 +35,11 @@ func (s *Service) createOrganizationKey(ctx context.Context, at api.At, in api.N
 // createKey makes a key that acts as the operator, as far as its rights and organizations go. Errors as of createOrganizationKey.
 func (s *Service) createKey(ctx context.Context, at api.At, in api.NewRegionKey) (api.CreatedKey, error) {
 	key := &directory.Key{Kind: directory.KeyOfProgram, KeyFields: directory.KeyFields{
-		Name: in.Name, Rights: in.Rights, Organizations: idsOf[directory.OrganizationID](in.Organizations),
+		Name: in.Name, Rights: in.Rights, Organizations: idsOf[directory.OrganizationID](in.Organizations), Attributes: in.Attributes,
 	}}
+	if err := ledger.MayList(at, in.Attributes, nil); err != nil {
+		return api.CreatedKey{}, err
+	}
 	for _, right := range in.Rights {
 		if subject, _, _ := strings.Cut(right, ":"); at.Organization != "" && (subject == ofRegion || subject == ofApps) {
 			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights", "a key of an organization cannot have the right %s", right)
@@ -147,7 +150,7 @@ func (s *Service) revokeKey(ctx context.Context, at api.At, _ api.None) (api.Non
 
 func (s *Service) showKey(view *state.View, k *directory.Key) api.Key {
 	shown := api.Key{
-		ID: string(k.ID), Kind: "program", Name: k.Name, Hint: k.Hint, Rights: k.Rights, Organizations: idsOf[string](k.Organizations),
+		ID: string(k.ID), Kind: "program", Name: k.Name, Hint: k.Hint, Rights: k.Rights, Organizations: idsOf[string](k.Organizations), Attributes: k.Attributes,
 		Maker: k.Actor, MakerLeft: s.makerLeft(view, k), Created: k.Created.UTC(), Expires: k.Expires.UTC(), LastUsed: k.LastUsed.UTCOrNil(), LastIP: k.LastIP,
 	}
 	if k.Kind == directory.KeyOfBrowser {

@@ -78,11 +78,11 @@ func (s *Service) listDeletedUsers(ctx context.Context, at api.At, in api.Paging
 	}
 	rest := ledger.Where(o.DeletedUsers(), func(u *directory.DeletedUser) bool { return u.Seq < before })
 	rows, next := ledger.Take(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
-	return api.DeletedUsers{NextPage: next, Users: ledger.Each(rows, func(u *directory.DeletedUser) api.UserWithGroups { return showDeletedUser(o, u) })}, nil
+	return api.DeletedUsers{NextPage: next, Users: ledger.Each(rows, func(u *directory.DeletedUser) api.UserWithGroups { return showDeletedUser(at, o, u) })}, nil
 }
 
-func showDeletedUser(o *state.Organization, u *directory.DeletedUser) api.UserWithGroups {
-	shown := showWholeUser(o, u.User, slices.Values(u.Groups))
+func showDeletedUser(at api.At, o *state.Organization, u *directory.DeletedUser) api.UserWithGroups {
+	shown := showWholeUser(at, o, u.User, slices.Values(u.Groups))
 	shown.Deleted = &api.Deletion{At: u.Deleted.UTC(), Expires: u.Expires.UTCOrNil(), Actor: u.Actor}
 	return shown
 }

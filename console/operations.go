@@ -34,6 +34,7 @@ func (s *Service) Operations() []api.Bound {
 		do.InviteUser.By(s.inviteUser), do.SendInvitation.By(s.sendInvitation), do.ListUsers.By(s.listUsers), do.GetUser.By(s.getUser),
 		do.UpdateUser.By(s.updateUser), do.DeleteUser.By(s.deleteUser), do.ConvertUsers.By(s.convertUsers), do.RenameUsers.By(s.renameUsers),
 		do.ListDeletedUsers.By(s.listDeletedUsers), do.EraseUser.By(s.eraseUser), do.RestoreUser.By(s.restoreUser),
+		do.ListAttributes.By(s.listAttributes), do.ListUserAttributes.By(s.listUserAttributes), do.PutReferenceIds.By(s.putReferenceIDs),
 		do.ListCredentials.By(s.listCredentials), do.DeleteCredentials.By(s.deleteCredentials),
 		do.DeleteGroup.By(s.deleteGroup), do.ListRolesToGive.By(s.listRoles),
 		do.ListSignIns.By(s.listSignIns), do.PreviewSignIn.By(s.previewSignIn), do.SaveSignIns.By(s.saveSignIns), do.ListSessions.By(s.listSessions),

@@ -21,8 +21,8 @@ var least = map[api.Authority]string{
 		createKey listKeys revokeKey createConsoleLink allowMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
-		getRegionSnapshot`,
-	api.Owner: `createOrganizationKey listOrganizationKeys revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
+		putReferenceIds getRegionSnapshot`,
+	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
 		requestDirectorySync withdrawDirectorySync activateDirectorySync updateOrganization createScimToken listScimTokens revokeScimToken
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient putSchema listSchemas getSchema deleteSchema eraseUser
@@ -31,7 +31,7 @@ var least = map[api.Authority]string{
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getMove consentToMove cancelMove exportAudit`,
 	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
-		createTeam deleteTeam`,
+		createTeam deleteTeam listUserAttributes`,
 	api.Person: `getTeam updateTeam listTeamMembers putTeamMember removeTeamMember`,
 	api.BreakGlass: `getOrganization listConnections enableConnection disableConnection getConnection rotateSecret dropPreviousSecret pinAlgorithm
 		createConnectionRequest listConnectionRequests getConnectionRequest editConnectionRequest deleteConnectionRequest getConnectionSetup

@@ -49,7 +49,7 @@ func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 		SignIn: api.SignInPolicy{
 			SessionLifetime: seconds(org.SignIn.SessionLifetime), SessionIdle: seconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
 		},
-		BreakGlass: org.BreakGlass, Phone: showPhone(org.Phone), Suspended: org.Suspended,
+		BreakGlass: org.BreakGlass, Phone: showPhone(org.Phone), Suspended: org.Suspended, ReferenceID: org.ReferenceID, Withheld: org.Withheld,
 	}
 	if org.SingleToken {
 		fields.TokenMode = tokenModeSingle
@@ -69,6 +69,7 @@ func chooseForOrganization(org *directory.Organization, in *api.OrganizationFiel
 		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
 	}
 	org.BreakGlass, org.Phone, org.RootEmail = foldAddresses(in.BreakGlass), phoneOf(in.Phone), ""
+	org.ReferenceID, org.Withheld = in.ReferenceID, in.Withheld
 	if in.Root != nil {
 		org.RootEmail = foldAddress(in.Root.Email)
 	}
@@ -151,8 +152,12 @@ func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.Organ
 	if err != nil {
 		return api.Organizations{}, err
 	}
-	if in.Slug != "" {
-		if o, ok := view.OrganizationBySlug(in.Slug); ok && at.ActsIn(string(o.Record().ID)) {
+	if in.Slug != "" || in.ReferenceID != "" {
+		o, ok := view.OrganizationBySlug(in.Slug)
+		if in.ReferenceID != "" {
+			o, ok = view.OrganizationByReferenceID(in.ReferenceID)
+		}
+		if ok && at.ActsIn(string(o.Record().ID)) && (in.Slug == "" || in.Slug == o.Record().Slug) {
 			return api.Organizations{Organizations: []api.Organization{s.showOrganization(o.Record())}}, nil
 		}
 		return api.Organizations{}, nil
@@ -165,9 +170,9 @@ func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.Organ
 	return api.Organizations{NextPage: next, Organizations: ledger.Each(page, s.showOrganization)}, nil
 }
 
-// mentions reports whether an organization has a folded text in its name, slug or a domain.
+// mentions reports whether an organization has a folded text in its name, slug or a domain, or as its reference id.
 func mentions(o *directory.Organization, text string) bool {
-	return text == "" || strings.Contains(directory.Fold(o.Name), text) || strings.Contains(o.Slug, text) ||
+	return text == "" || strings.Contains(directory.Fold(o.Name), text) || strings.Contains(o.Slug, text) || directory.Fold(o.ReferenceID) == text ||
 		slices.ContainsFunc(o.Domains, func(domain string) bool { return strings.Contains(domain, text) })
 }
 
@@ -241,6 +246,7 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 // ownersFields are what owners choose about their organization.
 var ownersFields = []string{
 	"name", "sign_in", "break_glass", "phone", "scim_paused", "scim_profile", "scim_principal", "scim_token_mode", "delete_policy",
+	"withheld_attributes",
 }
 
 // ownersMayName refuses the names of fields that are for the operator.

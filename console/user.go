@@ -26,10 +26,12 @@ func sourceOf(name string) directory.Source {
 	return directory.Source(max(0, slices.Index(sources[1:], name)+1))
 }
 
-func showUser(o *state.Organization, u *directory.User) api.User {
+// showUser returns a user with the attributes on the caller's list.
+func showUser(at api.At, o *state.Organization, u *directory.User) api.User {
 	shown := api.User{
 		ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName, Emails: u.Emails, ExternalID: u.ExternalID, Active: u.Active,
 		Source: sources[u.Source], Created: u.Created.UTC(), Modified: u.Modified.UTC(),
+		ReferenceID: o.ReferenceID(directory.OfUser, string(u.ID)), Attributes: o.Record().Disclose(u, at.Attributes),
 	}
 	if invitation, open := o.Invitation(u.ID); open {
 		shown.Invitation = &api.Invitation{Sent: invitation.Sent.UTC(), Expires: invitation.Expires.UTCOrNil()}
@@ -38,9 +40,9 @@ func showUser(o *state.Organization, u *directory.User) api.User {
 }
 
 // showWholeUser returns a user with those of these groups that are there.
-func showWholeUser(o *state.Organization, u *directory.User, groups iter.Seq[directory.Number]) api.UserWithGroups {
+func showWholeUser(at api.At, o *state.Organization, u *directory.User, groups iter.Seq[directory.Number]) api.UserWithGroups {
 	phone := o.PhoneNumber(u)
-	shown := api.UserWithGroups{User: showUser(o, u), Phone: phone.Number, Confirmed: phone.Confirmed}
+	shown := api.UserWithGroups{User: showUser(at, o, u), Phone: phone.Number, Confirmed: phone.Confirmed}
 	for number := range groups {
 		if g, ok := o.GroupByNumber(number); ok {
 			shown.Groups = append(shown.Groups, api.UserGroup{ID: string(g.ID), DisplayName: g.DisplayName})
@@ -69,7 +71,7 @@ func (s *Service) listUsers(ctx context.Context, at api.At, in api.UserQuery) (a
 		return api.Users{}, err
 	}
 	if in.Order != "" {
-		return s.sortedUsers(o, &asked, size, after)
+		return s.sortedUsers(at, o, &asked, size, after)
 	}
 	rows, position, err := s.usersAfter(o, &asked, after)
 	if err != nil {
@@ -77,12 +79,12 @@ func (s *Service) listUsers(ctx context.Context, at api.At, in api.UserQuery) (a
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
 	users, next := ledger.Take(ledger.Where(rows, func(u *directory.User) bool { return asked.passes(o, u, now) }), size, position)
-	return api.Users{NextPage: next, Users: usersWithRoles(o, users, now)}, nil
+	return api.Users{NextPage: next, Users: usersWithRoles(at, o, users, now)}, nil
 }
 
-func usersWithRoles(o *state.Organization, users []*directory.User, now directory.Time) []api.User {
+func usersWithRoles(at api.At, o *state.Organization, users []*directory.User, now directory.Time) []api.User {
 	return ledger.Each(users, func(u *directory.User) api.User {
-		shown, may := showUser(o, u), o.Access(u, now)
+		shown, may := showUser(at, o, u), o.Access(u, now)
 		shown.Role, shown.Roles = string(may.Role), ledger.Each(may.Roles, func(r directory.RoleID) string { return string(r) })
 		return shown
 	})
@@ -93,13 +95,14 @@ type userQuery struct {
 	source                directory.Source // 0: whichever
 	active                *bool
 	prefix, named, search string
+	reference             string
 	access.Filter
 }
 
 func askedFor(view *state.View, o *state.Organization, in *api.UserQuery) (userQuery, error) {
 	q := userQuery{
 		source: sourceOf(in.Source), active: in.Active, prefix: directory.Fold(in.Prefix), named: directory.Fold(in.Named),
-		search: directory.Fold(strings.TrimSpace(in.Search)), Filter: access.Filter{Role: directory.RoleID(in.Role)},
+		search: directory.Fold(strings.TrimSpace(in.Search)), Filter: access.Filter{Role: directory.RoleID(in.Role)}, reference: in.ReferenceID,
 	}
 	if _, known := view.Role(q.Role); !known && q.Role != "" && q.Role.Rank() == 0 {
 		return q, directory.Errorf(directory.KindInvalid, "role", "there is no role %q", q.Role)
@@ -127,7 +130,7 @@ func anybody(users iter.Seq[*directory.User]) bool {
 // passes asks what costs least first.
 func (q *userQuery) passes(o *state.Organization, u *directory.User, now directory.Time) bool {
 	return (q.source == 0 || u.Source == q.source) && (q.active == nil || u.Active == *q.active) &&
-		(q.search == "" || u.Mentions(q.search)) && q.Passes(o, u, now)
+		(q.reference == "" || o.ReferenceID(directory.OfUser, string(u.ID)) == q.reference) && (q.search == "" || u.Mentions(q.search)) && q.Passes(o, u, now)
 }
 
 // usersAfter returns the users after a position in the order that the query asks for, and how a position in that order is written. Some of
@@ -151,6 +154,8 @@ func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) 
 	}
 	position := func(u *directory.User) string { return directory.Pair(uint64(u.Source), uint32(u.Number)) }
 	switch {
+	case q.reference != "":
+		return userByReference(o, q.reference), position, nil
 	case q.Filter != access.Filter{}:
 		return q.Candidates(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
 	case q.search != "":
@@ -167,6 +172,15 @@ func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.
 	}
 	slices.SortFunc(users, func(a, b *directory.User) int { return cmp.Compare(a.UserNameKey, b.UserNameKey) })
 	return ledger.Where(slices.Values(users), func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
+}
+
+func userByReference(o *state.Organization, reference string) iter.Seq[*directory.User] {
+	return func(yield func(*directory.User) bool) {
+		id, _ := o.ByReferenceID(directory.OfUser, reference)
+		if u, ok := o.User(directory.ResourceID(id)); ok {
+			yield(u)
+		}
+	}
 }
 
 // usersBySource iterates over the users by source and age, after a position.
@@ -190,10 +204,10 @@ func (s *Service) getUser(ctx context.Context, at api.At, _ api.None) (api.UserW
 	}
 	id := directory.ResourceID(at.ID)
 	if u, ok := o.User(id); ok {
-		return showWholeUser(o, u, o.GroupsOf(u.Number)), nil
+		return showWholeUser(at, o, u, o.GroupsOf(u.Number)), nil
 	}
 	if deleted, ok := o.DeletedUser(id); ok {
-		return showDeletedUser(o, deleted), nil
+		return showDeletedUser(at, o, deleted), nil
 	}
 	return api.UserWithGroups{}, noUser(id)
 }

@@ -16,7 +16,7 @@ import (
 const maxSorted = 2000
 
 // sortedUsers returns a page of users by name.
-func (s *Service) sortedUsers(o *state.Organization, q *userQuery, size int, after string) (api.Users, error) {
+func (s *Service) sortedUsers(at api.At, o *state.Organization, q *userQuery, size int, after string) (api.Users, error) {
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
 	if after != "" && !ok {
@@ -43,7 +43,7 @@ func (s *Service) sortedUsers(o *state.Organization, q *userQuery, size int, aft
 	users, next := ledger.Take(rows, size, func(u *directory.User) string {
 		return state.SortName(u) + "\x00" + ledger.Number(uint32(u.Number))
 	})
-	found := api.Users{NextPage: next, Users: usersWithRoles(o, users, now)}
+	found := api.Users{NextPage: next, Users: usersWithRoles(at, o, users, now)}
 	if total >= 0 {
 		found.Total = &total
 	}

@@ -75,7 +75,7 @@ func (s *Service) used(key *directory.Key, ip string) {
 func callerWith(key *directory.Key) api.Caller {
 	caller := api.Caller{
 		Actor: prefixKey + string(key.ID), Name: key.Name, Authority: api.Operator, Organization: string(key.Organization),
-		Rights: key.Rights, Organizations: idsOf[string](key.Organizations),
+		Rights: key.Rights, Organizations: idsOf[string](key.Organizations), Attributes: key.Attributes,
 	}
 	if key.Organization != "" {
 		caller.Authority = api.Owner

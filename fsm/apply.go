@@ -135,6 +135,7 @@ var table = map[command.Kind]applyFunc{
 	command.KindDropParts:               on(dropParts),
 	command.KindArrive:                  on(arrive),
 	command.KindReseal:                  on(reseal),
+	command.KindPutReferences:           in(putReferences),
 }
 
 // on makes an applyFunc of a function over one concrete payload.

@@ -136,6 +136,7 @@ func organizationValues(r *directory.Organization) []value {
 		seconds("sign_in.session_lifetime", r.SignIn.SessionLifetime), seconds("sign_in.session_idle", r.SignIn.SessionIdle),
 		truth("sign_in.require_sso", r.SignIn.RequireSSO), list("break_glass", r.BreakGlass),
 		truth("phone.may_change", r.Phone.MayChange), truth("phone.must_confirm", r.Phone.MustConfirm),
+		text("reference_id", r.ReferenceID), list("withheld_attributes", r.Withheld),
 	}
 }
 
@@ -193,11 +194,17 @@ func keyValues(k *directory.Key) []value {
 	for i, o := range k.Organizations {
 		only[i] = string(o)
 	}
-	return []value{text("name", k.Name), list("rights", k.Rights), list("organizations", only), origin("return_url", k.ReturnURL), moment("expires_at", k.Expires)}
+	return []value{
+		text("name", k.Name), list("rights", k.Rights), list("organizations", only), origin("return_url", k.ReturnURL), moment("expires_at", k.Expires),
+		list("attributes", k.Attributes),
+	}
 }
 
 func webhookValues(w *directory.Webhook) []value {
-	return []value{text("name", w.Name), origin("url", w.URL), list("types", w.Types), truth("paused", w.Paused), secret("secret", string(w.Secret))}
+	return []value{
+		text("name", w.Name), origin("url", w.URL), list("types", w.Types), truth("paused", w.Paused), secret("secret", string(w.Secret)),
+		list("attributes", w.Attributes),
+	}
 }
 
 func settingsValues(s *directory.Settings) []value {

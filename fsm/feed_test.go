@@ -69,7 +69,7 @@ func (m *mirror) apply(row *directory.EventRow, who string) {
 		}
 		m.people[organization+id] = "erased | " + roles
 		if row.User != nil {
-			m.people[organization+id] = recordOf(row.User, row.Phone) + " | " + roles
+			m.people[organization+id] = recordOf(row.User, row.Phone) + row.Reference + " | " + roles
 		}
 	case directory.UserDeleted, directory.UserErased:
 		delete(m.people, organization+id)
@@ -85,7 +85,7 @@ func (m *mirror) apply(row *directory.EventRow, who string) {
 	case directory.GroupMemberRemoved:
 		delete(m.members, organization+id+" "+who)
 	case directory.TeamCreated, directory.TeamUpdated:
-		m.teams[organization+id] = row.Name
+		m.teams[organization+id] = row.Name + row.Reference
 	case directory.TeamDeleted:
 		delete(m.teams, organization+id)
 	case directory.TeamMemberAdded, directory.TeamMemberChanged:
@@ -134,17 +134,18 @@ func snapshotOfView(v *state.View) *mirror {
 		}
 		for group := range o.LeadingGroupsFromName("") { // also deleted ones through which somebody is led
 			if team, made := o.Rules().TeamOf(group); made {
-				m.teams[organization+string(team)] = group.DisplayName
+				m.teams[organization+string(team)] = group.DisplayName + o.ReferenceID(directory.OfTeam, string(team))
 			}
 		}
 		for team := range o.KeptTeamsFromName("") {
 			if _, made := m.teams[organization+string(team.ID)]; !made {
-				m.teams[organization+string(team.ID)] = team.Name
+				m.teams[organization+string(team.ID)] = team.Name + o.ReferenceID(directory.OfTeam, string(team.ID))
 			}
 		}
 		for user := range o.AllUsers() {
 			access := o.Access(user, 0) // what has ended counts until it is swept
-			m.people[organization+string(user.ID)] = recordOf(user, o.Phone(user.Number)) + " | " + rolesOf(access.Role, access.Roles)
+			m.people[organization+string(user.ID)] = recordOf(user, o.Phone(user.Number)) + o.ReferenceID(directory.OfUser, string(user.ID)) +
+				" | " + rolesOf(access.Role, access.Roles)
 			for _, team := range access.Teams {
 				m.places[organization+string(team.ID)+" "+string(user.ID)] = string(team.Role)
 			}
@@ -175,7 +176,7 @@ func TestFeed_isTheState(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			f, w, m := newFSM(t), newWorld(seed), newMirror()
-			w.level = command.FifthLevel
+			w.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
 			for i := range 400 {
 				data, commands := w.entry(f.View())
 				apply(t, f, uint64(i+1), data)

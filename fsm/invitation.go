@@ -62,6 +62,7 @@ func (tx *applying) endedByProvider(o *state.Organization, address string) strin
 // yield removes somebody for a new user, who gets what an open invitation gave. The provider speaks for the organization's own addresses only:
 // behind another one there may be somebody else, who does not become an owner so.
 func (tx *applying) yield(o *state.Organization, old, next *directory.User) {
+	inherit(o, old, next)
 	invitation, invited := o.Invitation(old.ID)
 	if !invited {
 		tx.remove(o, old, false)

@@ -57,6 +57,7 @@ func stepMove(tx *applying, o *state.Organization, p *command.StepMove) (command
 		state.Moves.Put(tx.state, next)
 	case directory.MoveLeft:
 		next.Frozen, next.Slug, next.NewSlug, next.Domains = old.Frozen, o.Record().Slug, p.Slug, o.Record().Domains
+		next.ReferenceID = o.Record().ReferenceID
 		for connection := range o.Connections() {
 			next.Connections = append(next.Connections, connection.ID)
 		}

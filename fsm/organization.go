@@ -79,10 +79,13 @@ func deleteOrganization(tx *applying, o *state.Organization, _ *command.DeleteOr
 	return tx.changed(o.Record().Created), nil
 }
 
-// namesFree checks that slug and domains belong to nobody else.
+// namesFree checks that slug, reference id and domains belong to nobody else.
 func namesFree(tx *applying, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "slug", "slug %q is taken", f.Slug)
+	}
+	if holder, taken := tx.state.OrganizationByReferenceID(f.ReferenceID); taken && holder.Record().ID != tx.organizationID {
+		return directory.Errorf(directory.KindConflict, "reference_id", "another organization has the reference id %q", f.ReferenceID)
 	}
 	for _, domain := range f.Domains {
 		if holder, taken := tx.state.OrganizationByDomain(domain); taken && holder.Record().ID != tx.organizationID {
@@ -95,12 +98,32 @@ func namesFree(tx *applying, f *command.OrganizationFields) *directory.Error {
 // writeOrganization puts an organization's record in the place of old, and tells of another list of break-glass addresses.
 func writeOrganization(tx *applying, old, next *directory.Organization) {
 	tx.state.PutOrganization(next)
+	retell(tx, old, next)
 	signOut(tx, old, next)
 	welcome(tx, old, next)
 	if !slices.Equal(old.BreakGlass, next.BreakGlass) {
 		tx.message(directory.Message{
 			Kind: directory.MessageBreakGlassList, Detail: strings.Join(old.BreakGlass, ", "),
 		})
+	}
+}
+
+// retell has the feed tell again of those whom applications see otherwise now: with other attributes, or with an address that is verified or
+// is not any more.
+func retell(tx *applying, old, next *directory.Organization) {
+	disclosure := !slices.Equal(old.Withheld, next.Withheld) && slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
+		return r.Follows && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
+			return directory.Lists(old.Withheld, name) != directory.Lists(next.Withheld, name) && directory.Overlaps(r.Attributes, name)
+		})
+	})
+	if tx.state.Level() < command.EighthLevel || !disclosure && slices.Equal(old.Domains, next.Domains) {
+		return
+	}
+	o, _ := tx.state.Write(next.ID)
+	for user := range o.AllUsers() {
+		if disclosure || old.Verifies(user.Email()) != next.Verifies(user.Email()) {
+			o.Retell(user)
+		}
 	}
 }
 
@@ -188,5 +211,7 @@ func organizationChanges(a, b *directory.Organization) []string {
 		{"sign_in", a.SignIn != b.SignIn},
 		{"break_glass", !slices.Equal(a.BreakGlass, b.BreakGlass)},
 		{"phone", a.Phone != b.Phone},
+		{"reference_id", a.ReferenceID != b.ReferenceID},
+		{"withheld_attributes", !slices.Equal(a.Withheld, b.Withheld)},
 	}.names()
 }

@@ -197,6 +197,9 @@ func (w *world) payload(org directory.OrganizationID) command.Payload {
 	if w.view.Level() < w.level {
 		return &command.RaiseLevel{Level: w.level}
 	}
+	if w.view.Level() >= command.EighthLevel && w.IntN(8) == 0 {
+		return w.putReferences(org)
+	}
 	if w.view.Level() >= command.FourthLevel && w.IntN(4) == 0 {
 		return w.granting(org)
 	}
@@ -310,6 +313,9 @@ func (w *world) organizationFields() command.OrganizationFields {
 		if w.IntN(3) > 0 {
 			f.Domains = append(f.Domains, fmt.Sprintf("d%d.example", i))
 		}
+	}
+	if w.view.Level() >= command.EighthLevel && w.IntN(2) == 0 {
+		f.ReferenceID = w.name("customer", 4)
 	}
 	return f
 }

@@ -25,7 +25,7 @@ func record(t *testing.T, seed uint64, length int) history {
 	w.connects = seed >= 5 && seed < 8
 	for i := range length {
 		if seed >= 8 && i == length/5 { // what was there before is handed over
-			w.level = command.FourthLevel + seed%2
+			w.level = []uint64{command.FourthLevel, command.FifthLevel, command.MaxLevel}[seed%3]
 		}
 		data, _ := w.entry(f.View())
 		h.entries = append(h.entries, data)

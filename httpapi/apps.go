@@ -31,6 +31,7 @@ func (a *server) appRoutes() []route {
 		{http.MethodPost, apps.PathAuthorize, classSignIn, a.again(apps.PathAuthorize), nil},
 		{http.MethodPost, apps.PathToken, classApps, a.throttled(limit.Client, a.shared(a.appToken)), nil},
 		{http.MethodOptions, apps.PathToken, classApps, a.preflight, nil},
+		{http.MethodPost, apps.PathReferenceID, classApps, a.throttled(limit.Client, a.setReferenceID), nil},
 		{http.MethodGet, apps.PathUserinfo, classApps, a.shared(a.userinfo), nil},
 		{http.MethodPost, apps.PathUserinfo, classApps, a.shared(a.userinfo), nil},
 		{http.MethodOptions, apps.PathUserinfo, classApps, a.preflight, nil},
@@ -115,4 +116,16 @@ func (a *server) userinfo(c *gin.Context) error {
 		return err
 	}
 	return openapi.Answer(c, http.StatusOK, claims)
+}
+
+// setReferenceID answers POST /oidc/reference-id.
+func (a *server) setReferenceID(c *gin.Context) error {
+	request, err := oauthRequest(c)
+	if err == nil {
+		err = a.Apps.SetReferenceID(c.Request.Context(), request)
+	}
+	if err != nil {
+		return err
+	}
+	return openapi.NoContent(c)
 }

@@ -306,8 +306,9 @@ func TestGuard_fields(t *testing.T) {
 	mine := map[string]string{
 		"name": `"Acme 2"`, "sign_in": `{"session_idle":600}`, "break_glass": `["a@it.acme.example"]`, "phone": `{"may_change":true}`,
 		"scim_profile": `"strict"`, "scim_paused": `true`, "scim_principal": `"x"`, "scim_token_mode": `"single"`, "delete_policy": `"deactivate"`,
+		"withheld_attributes": `["manager"]`,
 	}
-	others := map[string]string{"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`, "suspended": `true`}
+	others := map[string]string{"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`, "suspended": `true`, "reference_id": `"7"`}
 	change := func(session, field, value string) reply {
 		return o.do(ask{method: "PATCH", path: e.path, session: session, body: `{"` + field + `":` + value + `}`})
 	}

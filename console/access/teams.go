@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 	"strings"
 
@@ -14,14 +15,15 @@ import (
 )
 
 func (s *Service) showTeam(o *state.Organization, team *Team) api.Team {
-	shown := nameTeam(team)
+	shown := nameTeam(o, team)
 	shown.Members = s.sizes.in(o, team.ID, s.now())
 	return shown
 }
 
 // nameTeam is showTeam without a look at the members.
-func nameTeam(team *Team) api.Team {
+func nameTeam(o *state.Organization, team *Team) api.Team {
 	shown := api.Team{ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.Twin}
+	shown.ReferenceID = o.ReferenceID(directory.OfTeam, string(team.ID))
 	if team.Group != nil {
 		shown.Source, shown.Group = "group", &api.UserGroup{ID: string(team.Group.ID), DisplayName: team.Group.DisplayName}
 	}
@@ -41,7 +43,7 @@ func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (a
 	prefix, search := directory.Fold(in.Prefix), directory.Fold(strings.TrimSpace(in.Search))
 	key, id, _ := strings.Cut(after, "\x00")
 	all := func(yield func(Team) bool) {
-		for team := range Teams(o, prefix) {
+		for team := range candidates(o, prefix, in.ReferenceID) {
 			if !strings.HasPrefix(team.Key, prefix) {
 				return
 			}
@@ -54,10 +56,23 @@ func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (a
 	teams, next := ledger.Take(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
 	return api.Teams{NextPage: next, Total: ledger.Count(all), Teams: ledger.Each(teams, func(t Team) api.Team {
 		if in.Names {
-			return nameTeam(&t)
+			return nameTeam(o, &t)
 		}
 		return s.showTeam(o, &t)
 	})}, nil
+}
+
+// candidates are the teams from a folded name on, or the one with a reference id.
+func candidates(o *state.Organization, from, reference string) iter.Seq[Team] {
+	if reference == "" {
+		return Teams(o, from)
+	}
+	return func(yield func(Team) bool) {
+		id, _ := o.ByReferenceID(directory.OfTeam, reference)
+		if team, ok := Find(o, directory.TeamID(id)); ok {
+			yield(team)
+		}
+	}
 }
 
 // team finds the team that an operation is about, for those who may manage it: administrators of the organization, and its own.

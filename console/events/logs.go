@@ -48,14 +48,14 @@ func (f *firstAfter) take(log iter.Seq[Placed]) {
 
 // takeLogs adds from an organization's logs, from a seq on.
 func (f *firstAfter) takeLogs(o *state.Organization, seq uint64) {
-	f.take(each(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record().ID, placeAudit, row) }))
+	f.take(each(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record(), placeAudit, row) }))
 	f.take(each(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
 	f.take(each(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
 }
 
 // takeAllLogs adds from the region's own log, and from those of all organizations.
 func (f *firstAfter) takeAllLogs(view *state.View) {
-	f.take(each(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent("", placeRegion, row) }))
+	f.take(each(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
 	for o := range view.Organizations() {
 		seq := f.after.Seq
 		if move := view.Move(o.Record().ID); move.State == directory.MoveArrived { // earlier rows have the places of another cluster
@@ -75,7 +75,7 @@ func each[T any](rows iter.Seq[T], show func(T) Placed) iter.Seq[Placed] {
 	}
 }
 
-func auditEvent(of directory.OrganizationID, place uint32, row *directory.AuditRow) Placed {
+func auditEvent(of *directory.Organization, place uint32, row *directory.AuditRow) Placed {
 	return placed(of, directory.EventPosition{Seq: row.Seq, Ordinal: place + row.Ordinal, At: row.At}, api.Event{
 		Type: typeAudit + row.Event, Cause: &api.EventCause{Actor: row.Actor}, Log: &api.EventLog{Subject: row.Subject, Detail: row.Detail},
 	})
@@ -89,11 +89,11 @@ func signInEvent(o *state.Organization, row *directory.SignIn) Placed {
 	if row.Refused() {
 		event.Type, place.Ordinal = typeRefusal, placeRefusal+row.Ordinal
 	}
-	return placed(o.Record().ID, place, event)
+	return placed(o.Record(), place, event)
 }
 
-func placed(of directory.OrganizationID, place directory.EventPosition, event api.Event) Placed {
-	event.ID, event.Time, event.Organization = Cursor(place), place.At.UTC(), string(of)
+func placed(of *directory.Organization, place directory.EventPosition, event api.Event) Placed {
+	event.ID, event.Time, event.Organization, event.ReferenceID = Cursor(place), place.At.UTC(), string(of.ID), of.ReferenceID
 	return Placed{Event: event, Place: place}
 }
 

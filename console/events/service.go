@@ -165,7 +165,7 @@ func (s *Service) Snapshot(ctx context.Context, at api.At, give func(api.Event) 
 		organizations = slices.Values([]*state.Organization{o})
 	}
 	for o := range organizations {
-		for event := range unfold(view, slices.Values(feed.Snapshot(o, view.At())), directory.EventPosition{}) {
+		for event := range unfold(view, at.Attributes, slices.Values(feed.Snapshot(o, view.At())), directory.EventPosition{}) {
 			event.ID = ""
 			if err := cmp.Or(ctx.Err(), give(event.Event)); err != nil {
 				return err
@@ -220,7 +220,7 @@ func feedOf(view *state.View, at api.At) (rows, error) {
 func pageOf(view *state.View, at api.At, after directory.EventPosition, want Want) (page Page, err error) {
 	if move := view.Move(directory.OrganizationID(at.Organization)); move.State == directory.MoveLeft && after.Seq < move.Version {
 		last := move.Event()
-		return Page{Events: slices.Collect(unfold(view, slices.Values([]*directory.EventRow{last}), after)), Next: last.EventPosition, Seq: view.Seq()}, nil
+		return Page{Events: slices.Collect(unfold(view, at.Attributes, slices.Values([]*directory.EventRow{last}), after)), Next: last.EventPosition, Seq: view.Seq()}, nil
 	}
 	feed, err := feedOf(view, at)
 	if err != nil {
@@ -234,7 +234,7 @@ func pageOf(view *state.View, at api.At, after directory.EventPosition, want Wan
 	}
 	page.Next, page.Seq = after, view.Seq()
 	first := firstAfter{after: after, size: want.Size + 1}
-	first.take(unfold(view, feed.Events(after), after))
+	first.take(unfold(view, at.Attributes, feed.Events(after), after))
 	if want.Logs && ofOrganization {
 		first.takeLogs(o, after.Seq)
 	} else if want.Logs {

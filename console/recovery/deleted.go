@@ -115,7 +115,7 @@ const (
 	restoredSlug = "-restored"
 )
 
-// withoutTaken takes from a backup what others have by now, and what the region has no more. It returns the slug and domains among that.
+// withoutTaken takes from a backup what others have by now, and what the region has no more. It returns the slug, domains and reference id among that.
 func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -129,6 +129,9 @@ func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lo
 		}
 		return taken
 	})
+	if _, taken := now.OrganizationByReferenceID(record.ReferenceID); taken {
+		lost, record.ReferenceID = append(lost, record.ReferenceID), ""
+	}
 	if !now.Settings().HasPlan(record.Plan) {
 		record.Plan = ""
 	}

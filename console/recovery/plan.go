@@ -87,13 +87,13 @@ func always(p command.Payload) func(side) command.Payload {
 	return func(side) command.Payload { return p }
 }
 
-// settings brings back what was chosen about the organization. What the operator decides since stays: address, plan, suspension, SCIM. So does
-// who signs in when all else fails.
+// settings brings back what was chosen about the organization. What the operator decides since stays: address, plan, suspension, SCIM, reference id.
+// So do who signs in when all else fails, and what is withheld.
 func settings(then, now side) []step {
 	next := func(now side) directory.OrganizationFields {
 		old, present := then.Record().OrganizationFields, now.Record().OrganizationFields
 		old.Slug, old.Plan, old.Suspended, old.Profile = present.Slug, present.Plan, present.Suspended, present.Profile
-		old.SCIM, old.SCIMPaused = present.SCIM, present.SCIMPaused
+		old.SCIM, old.SCIMPaused, old.ReferenceID, old.Withheld = present.SCIM, present.SCIMPaused, present.ReferenceID, present.Withheld
 		old.Domains, old.RootEmail, old.BreakGlass = present.Domains, present.RootEmail, present.BreakGlass
 		return old
 	}

@@ -168,7 +168,7 @@ func (s *Service) advance(ctx context.Context, w *directory.Webhook, ahead *pass
 
 // next returns what comes next; nothing, after a while, if there is none. A receiver that was down for longer than events are kept is told to read a snapshot.
 func (s *Service) next(ctx context.Context, w *directory.Webhook) (events.Page, error) {
-	at := api.At{Organization: string(w.Organization)}
+	at := readerFor(w)
 	page, err := s.Events.After(ctx, at, w.Cursor, events.Want{Size: batch, Logs: w.WantsLogs()})
 	if err == nil && len(page.Events) == 0 {
 		s.Events.Wait(ctx, page.Seq, idle) // for an event, or for another choice about the webhook
@@ -264,7 +264,7 @@ func (s *Service) urgent(ctx context.Context, w *directory.Webhook, view *state.
 		}
 	}
 	for more := true; more && len(ahead.refused) < maxPassing; {
-		page, err := s.Events.After(ctx, api.At{Organization: string(w.Organization)}, ahead.upTo, events.Want{Size: batch})
+		page, err := s.Events.After(ctx, readerFor(w), ahead.upTo, events.Want{Size: batch})
 		if err != nil {
 			return false
 		}
@@ -330,4 +330,9 @@ func (s *Service) keysOf(w *directory.Webhook) (keys []Key, err error) {
 		keys = append(keys, key)
 	}
 	return keys, nil
+}
+
+// readerFor is as whom the feed is read for a webhook.
+func readerFor(w *directory.Webhook) api.At {
+	return api.At{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
 }

@@ -126,10 +126,16 @@ func (s *Service) Create(ctx context.Context, at api.At, in api.WebhookFields) (
 
 // choose gives a webhook the chosen fields, if it can have them.
 func (s *Service) choose(at api.At, w *directory.Webhook, in *api.WebhookFields) error {
-	before := w.URL
+	before, listed := w.URL, w.Attributes
 	w.WebhookFields = directory.WebhookFields(*in)
 	w.Name, w.URL = strings.TrimSpace(w.Name), strings.TrimSpace(w.URL)
 	if err := cmp.Or(directory.ValidateText("name", w.Name), w.Validate()); err != nil {
+		return err
+	}
+	if w.URL != before { // another receiver has had none of them
+		listed = nil
+	}
+	if err := ledger.MayList(at, w.Attributes, listed); err != nil {
 		return err
 	}
 	if w.WantsLogs() && !at.Has("logs:read") {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
 
@@ -33,7 +34,10 @@ func (v *OrganizationFields) fields(f wire.Fields) {
 		wire.Texts(f, &v.BreakGlass)
 		f.Bool(&v.Phone.MayChange)
 		f.Bool(&v.Phone.MustConfirm)
-		f.Later(wire.FifthLevel, func(f wire.Fields) { f.Bool(&v.Suspended) })
+		f.Later(wire.FifthLevel, func(f wire.Fields) {
+			f.Bool(&v.Suspended)
+			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(v))
+		})
 	})
 }
 

@@ -126,7 +126,8 @@ var table = [...]row{
 	KindDropParts:               {"drop_parts", wire.SeventhLevel, never, made[DropParts]},
 	KindArrive:                  {"arrive", wire.SeventhLevel, always, made[Arrive]}, // keys that it left here before end
 	KindReseal:                  {"reseal", wire.SeventhLevel, never, made[Reseal]},
-	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, made[RotateRefresh]}, // only the ledger judges these tokens
+	KindPutReferences:           {"put_references", wire.EighthLevel, always, made[PutReferences]}, // applications may trust the one before
+	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, made[RotateRefresh]},  // only the ledger judges these tokens
 }
 
 // Kinds lists every known kind.

@@ -94,6 +94,7 @@ type EventRow struct {
 	Roles         []RoleID   // of people: those that the operator added
 	People        []Number   // ascending; each of them is an event
 	Suspended     bool       // of an organization, as it is then; nobody signs in through the connection
+	Reference     string     // the reference id of the user, team or organization that it is about, as it is then
 }
 
 // Events counts the events of the row.
@@ -116,7 +117,7 @@ func (r *EventRow) Last() EventPosition {
 
 // Size is about how many bytes of memory the row takes.
 func (r *EventRow) Size() int {
-	size := 256 + len(r.Name) + 4*len(r.People)
+	size := 256 + len(r.Name) + len(r.Reference) + 4*len(r.People)
 	if r.User != nil {
 		size += 256 + r.User.Attributes.Len()
 	}

@@ -46,6 +46,7 @@ type KeyFields struct {
 	Organizations []OrganizationID // of a region's key: those that it is limited to; none: all
 	ReturnURL     string           // of a set-up link: where it leads in the end; "": nowhere
 	Expires       Time
+	Attributes    []string // of people, which it gets
 }
 
 // Expired reports whether the key is past its life at now.

@@ -49,6 +49,7 @@ type Move struct {
 	NewSlug     string
 	Domains     []string
 	Connections []ConnectionID
+	ReferenceID string
 }
 
 // ForwardingLife is how long a cluster tells where an organization went.
@@ -77,7 +78,7 @@ func (m *Move) Consent() *Error {
 func (m *Move) Event() *EventRow {
 	return &EventRow{
 		EventPosition: EventPosition{Seq: m.Version, At: m.Modified}, Organization: m.Organization, Kind: OrganizationMoved,
-		ID: ResourceID(m.Organization), Name: m.Other.Region.URL,
+		ID: ResourceID(m.Organization), Name: m.Other.Region.URL, Reference: m.ReferenceID,
 	}
 }
 

@@ -58,6 +58,9 @@ type OrganizationFields struct {
 	// Suspended: only owners can sign in, and only to the console. SCIM goes on, so that people who leave meanwhile are gone when the
 	// suspension ends.
 	Suspended bool
+
+	ReferenceID string   // the SaaS's own id, unique in the region; empty: none
+	Withheld    []string // attributes of people that no application, key or webhook gets
 }
 
 // RootMove is a change of the root user's address that its owner asked for. Until RootMoveLife is over, the holder of the address
@@ -143,7 +146,7 @@ func (o *Organization) Validate() error {
 	if !o.Profile.Valid() {
 		return Errorf(KindInvalid, "scim_profile", "scim_profile must be interop, strict or entra")
 	}
-	if err := o.SignIn.Validate(); err != nil {
+	if err := cmp.Or(o.SignIn.Validate(), ValidateReferenceID(o.ReferenceID), ValidateAttributes("withheld_attributes", o.Withheld)); err != nil {
 		return err
 	}
 	return o.validateProvisioning()
@@ -154,6 +157,12 @@ const DefaultPrincipal = "SCIM provisioning"
 
 // PrincipalName returns what lists and logs call the organization's SCIM connection.
 func (o *Organization) PrincipalName() string { return cmp.Or(o.Principal, DefaultPrincipal) }
+
+// Verifies reports whether a folded address is in one of the organization's domains: only then does its word for the address count.
+func (o *Organization) Verifies(address string) bool {
+	_, domain, _ := strings.Cut(address, "@")
+	return slices.Contains(o.Domains, domain)
+}
 
 // AccountKind says what a folded address is to the organization, invited people apart.
 func (o *Organization) AccountKind(address string) AccountKind {

@@ -26,10 +26,11 @@ type Webhook struct {
 
 // WebhookFields is what is chosen about a webhook. They are those of api.WebhookFields, in the same order.
 type WebhookFields struct {
-	Name   string
-	URL    string
-	Types  []string // of events, or how they begin ("user."); none: all
-	Paused bool
+	Name       string
+	URL        string
+	Types      []string // of events, or how they begin ("user."); none: all
+	Paused     bool
+	Attributes []string // of people, which it gets
 }
 
 // WebhookProgress is how far a webhook has come. It changes without a new version.

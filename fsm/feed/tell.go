@@ -47,7 +47,7 @@ func Tell(s *state.State, cause Cause) (less []Less) {
 		}
 		s.AddEvents(nil, []*directory.EventRow{{
 			EventPosition: directory.EventPosition{Seq: cause.Seq, Ordinal: ordinal, At: cause.At}, Organization: gone.ID,
-			Kind: directory.OrganizationDeleted, Actor: cause.Actor, ID: directory.ResourceID(gone.ID), Name: gone.Name,
+			Kind: directory.OrganizationDeleted, Actor: cause.Actor, ID: directory.ResourceID(gone.ID), Name: gone.Name, Reference: gone.ReferenceID,
 		}})
 		ordinal++
 	}
@@ -151,6 +151,9 @@ func (t *telling) tell() {
 		after[i] = c.PersonNow(o, n)
 		t.came(c.People[n], after[i])
 	}
+	for _, user := range c.Retold {
+		t.add(t.userRow(directory.UserUpdated, &state.Person{User: user, Phone: o.OwnPhone(user.Number)}))
+	}
 	groups, teams := sorted(c.Groups), sorted(c.Teams)
 	for _, n := range groups {
 		t.group(n, c.Groups[n])
@@ -162,7 +165,7 @@ func (t *telling) tell() {
 	t.access(numbers, after)
 	for _, id := range teams {
 		if c.Teams[id].Exists && !o.PlaceNow(id).Exists {
-			t.add(&directory.EventRow{Kind: directory.TeamDeleted, ID: directory.ResourceID(id), Name: c.Teams[id].Name})
+			t.add(&directory.EventRow{Kind: directory.TeamDeleted, ID: directory.ResourceID(id), Name: c.Teams[id].Name, Reference: t.teamReference(id)})
 		}
 	}
 	for _, n := range groups {
@@ -172,14 +175,14 @@ func (t *telling) tell() {
 	}
 	for i, n := range numbers {
 		if before := c.People[n]; before.User != nil && after[i].User == nil {
-			t.add(userRow(directory.UserDeleted, before))
+			t.add(t.userRow(directory.UserDeleted, before))
 		}
 	}
 	for _, session := range c.Sessions {
-		t.add(&directory.EventRow{Kind: directory.SessionEnded, ID: directory.ResourceID(session.ID), Name: string(session.User)})
+		t.add(&directory.EventRow{Kind: directory.SessionEnded, ID: directory.ResourceID(session.ID), Name: string(session.User), Reference: t.userReference(session.User)})
 	}
 	for _, user := range c.Erased {
-		t.add(&directory.EventRow{Kind: directory.UserErased, Number: user.Number, ID: user.ID})
+		t.add(&directory.EventRow{Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: t.userReference(user.ID)})
 	}
 }
 
@@ -226,8 +229,17 @@ func (t *telling) connections() {
 	}
 }
 
-func userRow(kind directory.EventKind, who *state.Person) *directory.EventRow {
-	return &directory.EventRow{Kind: kind, Number: who.User.Number, ID: who.User.ID, User: who.User, Phone: who.Phone}
+func (t *telling) userRow(kind directory.EventKind, who *state.Person) *directory.EventRow {
+	return &directory.EventRow{Kind: kind, Number: who.User.Number, ID: who.User.ID, User: who.User, Phone: who.Phone, Reference: t.userReference(who.User.ID)}
+}
+
+// userReference is never the reference id that somebody has passed on: an application would end the successor's access by it.
+func (t *telling) userReference(id directory.ResourceID) string {
+	return cmp.Or(t.organization.ReferenceID(directory.OfUser, string(id)), t.changes.Forgotten[id])
+}
+
+func (t *telling) teamReference(id directory.TeamID) string {
+	return t.organization.ReferenceID(directory.OfTeam, string(id))
 }
 
 func groupRow(kind directory.EventKind, group *directory.Group) *directory.EventRow {
@@ -237,7 +249,7 @@ func groupRow(kind directory.EventKind, group *directory.Group) *directory.Event
 func (t *telling) came(before, after *state.Person) {
 	kind := directory.UserUpdated
 	switch {
-	case after.User == nil || before.User == after.User && before.Phone == after.Phone && (after.Phone == nil || t.samePhones()):
+	case after.User == nil || before.User == after.User && before.Reference == after.Reference && before.Phone == after.Phone && (after.Phone == nil || t.samePhones()):
 		return
 	case before.User == nil && after.User.Created < t.cause.At:
 		kind = directory.UserRestored
@@ -248,7 +260,7 @@ func (t *telling) came(before, after *state.Person) {
 	case !before.User.Active && after.User.Active:
 		kind = directory.UserActivated
 	}
-	t.add(userRow(kind, after))
+	t.add(t.userRow(kind, after))
 }
 
 // samePhones reports whether the same telephone numbers count as before.
@@ -269,7 +281,7 @@ func (t *telling) group(n directory.Number, before *directory.Group) {
 
 func (t *telling) team(id directory.TeamID, before state.Place) {
 	after := t.organization.PlaceNow(id)
-	row := &directory.EventRow{Kind: directory.TeamCreated, ID: directory.ResourceID(id), Name: after.Name}
+	row := &directory.EventRow{Kind: directory.TeamCreated, ID: directory.ResourceID(id), Name: after.Name, Reference: after.Reference}
 	switch {
 	case !after.Exists || before == after:
 		return
@@ -365,7 +377,7 @@ func (t *telling) access(numbers []directory.Number, after []*state.Person) {
 		}
 		row := &directory.EventRow{Kind: changes[0].kind, ID: directory.ResourceID(changes[0].team), Role: changes[0].role, Roles: changes[0].roles}
 		if changes[0].team != "" {
-			row.Name = t.place(changes[0].team).Name
+			row.Name, row.Reference = t.place(changes[0].team).Name, t.teamReference(changes[0].team)
 		}
 		people := alike
 		for i := range alike {

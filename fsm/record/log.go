@@ -93,6 +93,7 @@ func EventRow(f wire.Fields, row *directory.EventRow) {
 	wire.Text(f, &row.Organization)
 	f.Bool(&row.Suspended)
 	wire.Optional(f, &row.Phone, func(p *directory.Phone, f wire.Fields) { Phone(f, p) })
+	f.Later(wire.EighthLevel, func(f wire.Fields) { wire.Text(f, &row.Reference) })
 }
 
 func EventPosition(f wire.Fields, p *directory.EventPosition) {

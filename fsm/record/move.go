@@ -27,6 +27,7 @@ func Move(f wire.Fields, m *directory.Move) {
 	wire.Text(f, &m.NewSlug)
 	wire.Texts(f, &m.Domains)
 	wire.Texts(f, &m.Connections)
+	f.Later(wire.EighthLevel, func(f wire.Fields) { wire.Text(f, &m.ReferenceID) })
 }
 
 func ArchivePart(f wire.Fields, p *directory.ArchivePart) {

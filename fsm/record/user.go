@@ -76,3 +76,9 @@ func Erased(f wire.Fields, e *directory.ErasedUser) {
 	wire.Text(f, &e.User)
 	wire.Int(f, &e.At)
 }
+
+func Reference(f wire.Fields, r *directory.Reference) {
+	wire.Uint(f, &r.Kind)
+	wire.Text(f, &r.ID)
+	wire.Text(f, &r.Value)
+}

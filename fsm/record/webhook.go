@@ -32,6 +32,7 @@ func WebhookFields(f wire.Fields, w *directory.WebhookFields) {
 		wire.Text(f, &w.URL)
 		wire.Texts(f, &w.Types)
 		f.Bool(&w.Paused)
+		f.Later(wire.EighthLevel, func(f wire.Fields) { wire.Texts(f, &w.Attributes) })
 	})
 }
 

@@ -20,6 +20,8 @@ type Changes struct {
 	// Connections are those that were put or deleted. nil: there was none.
 	Connections map[directory.ConnectionID]*directory.Connection
 	Erased      []*directory.User
+	Forgotten   map[directory.ResourceID]string // the reference ids that the erased had
+	Retold      []*directory.User               // who are shown otherwise, although their records are the same
 
 	Touched bool                    // the organization's own record
 	Record  *directory.Organization // nil: there was none
@@ -45,11 +47,12 @@ type Member struct{ Group, Member directory.Number }
 
 // Person is somebody's record and access, as applications see them.
 type Person struct {
-	User  *directory.User  // nil: nobody
-	Phone *directory.Phone // what they did about their telephone number; nil: nothing
-	Role  directory.RoleID
-	Roles []directory.RoleID
-	Teams []TeamRole // by team
+	User      *directory.User  // nil: nobody
+	Phone     *directory.Phone // what they did about their telephone number; nil: nothing
+	Reference string
+	Role      directory.RoleID
+	Roles     []directory.RoleID
+	Teams     []TeamRole // by team
 }
 
 // TeamRole is a Place in a team.
@@ -60,9 +63,10 @@ type TeamRole struct {
 
 // Place is a team, or none.
 type Place struct {
-	Name   string
-	Key    string // of the name
-	Exists bool
+	Name      string
+	Key       string // of the name
+	Reference string
+	Exists    bool
 }
 
 // reset forgets everything. What a usual command needs is kept for the next one.
@@ -93,7 +97,7 @@ func once[K comparable, V any](of *map[K]V, key K, before func() V) {
 }
 
 func (c *Changes) empty() bool {
-	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+len(c.Connections) == 0 && !c.Touched
+	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+len(c.Retold)+len(c.Connections) == 0 && !c.Touched
 }
 
 var nobody = new(Person) // never changes
@@ -105,8 +109,8 @@ func (c *Changes) PersonNow(o *Organization, n directory.Number) *Person {
 		return nobody
 	}
 	access := c.room.Derive(o.access.rules, o, user, 0)
-	phone, _ := phones.get(o, &directory.Phone{User: n})
-	now := &Person{User: user, Phone: phone, Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...)}
+	now := &Person{User: user, Phone: o.OwnPhone(n), Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...)}
+	now.Reference = o.ReferenceID(directory.OfUser, string(user.ID))
 	if len(access.Teams) > 0 {
 		now.Teams = make([]TeamRole, len(access.Teams))
 	}
@@ -121,12 +125,12 @@ func (c *Changes) PersonNow(o *Organization, n directory.Number) *Person {
 func (o *Organization) PlaceNow(id directory.TeamID) Place {
 	team, kept := o.KeptTeam(id)
 	if group, ok := o.GroupOfTeam(id); ok && o.access.rules.Makes(group) {
-		return Place{group.DisplayName, group.DisplayNameKey, true}
+		return Place{group.DisplayName, group.DisplayNameKey, o.ReferenceID(directory.OfTeam, string(id)), true}
 	}
 	if !kept {
 		return Place{}
 	}
-	return Place{team.Name, team.NameKey, true}
+	return Place{team.Name, team.NameKey, o.ReferenceID(directory.OfTeam, string(id)), true}
 }
 
 // touchPerson is called before a person's record or access may change.
@@ -260,6 +264,13 @@ func (o *Organization) touchRecord(before *directory.Organization) {
 	o.changes.Touched, o.changes.Record = true, before
 	for phone := range phones.all(o) { // whose number counts is for the organization to say
 		o.touchPerson(phone.User)
+	}
+}
+
+// Retell has the feed tell of a user again.
+func (o *Organization) Retell(user *directory.User) {
+	if o.changes != nil {
+		o.changes.Retold = append(o.changes.Retold, user)
 	}
 }
 

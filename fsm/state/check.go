@@ -19,6 +19,7 @@ func (v *View) Check() error {
 		domains += len(o.record.Domains)
 	}
 	c.equal("slugs", v.slugs.Len(), v.organizations.Len())
+	c.equal("reference ids", v.referenceIDs.Len(), countIf(v.Organizations(), func(o *Organization) bool { return o.record.ReferenceID != "" }))
 	c.equal("domains", v.domains.Len(), domains)
 	for t := range tablesIn(slices.Concat(regionParts, lastParts)) {
 		t.check(&c, v, v)
@@ -96,6 +97,7 @@ func (c *checker) organization(v *View, o *Organization) {
 	c.signIns(v, o)
 	c.access(v, o)
 	c.phones(o)
+	c.references(v, o)
 	c.losses(v, o)
 	c.named(o)
 	c.feed(v, o)

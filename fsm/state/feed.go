@@ -98,16 +98,22 @@ func (s *State) BeginFeed(seq uint64) {
 
 // IDByNumber finds the id of a user or group, also of one that is gone and that the feed still tells of.
 func (o *Organization) IDByNumber(n directory.Number) (directory.ResourceID, bool) {
+	id, _, ok := o.IDsByNumber(n)
+	return id, ok
+}
+
+// IDsByNumber is IDByNumber with a user's reference id.
+func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID, reference string, ok bool) {
 	if user, ok := o.UserByNumber(n); ok {
-		return user.ID, true
+		return user.ID, o.ReferenceID(directory.OfUser, string(user.ID)), true
 	}
 	if group, ok := o.GroupByNumber(n); ok {
-		return group.ID, true
+		return group.ID, "", true
 	}
 	for row := range o.feed.gone.From(&directory.EventRow{Number: n}) {
-		return row.ID, row.Number == n
+		return row.ID, row.Reference, row.Number == n
 	}
-	return "", false
+	return "", "", false
 }
 
 // AddEvents adds what the feed tells of the changes of an organization, and forgets them; o is nil when it is gone.

@@ -58,6 +58,7 @@ func (s *State) Forget(o *Organization, user *directory.User) {
 	s.ForgetGrants(o, user.Number)
 	s.DropInvitation(o, user.ID)
 	o.ForgetPhone(user.Number)
+	o.forgetReference(user)
 }
 
 // endInvitation removes somebody who did not come in time, deleted or not.

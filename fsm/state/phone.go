@@ -19,6 +19,15 @@ func (o *Organization) Phone(user directory.Number) *directory.Phone {
 	return key
 }
 
+// OwnPhone is Phone, but nil where they did nothing.
+func (o *Organization) OwnPhone(user directory.Number) *directory.Phone {
+	if phones.Count(o) == 0 {
+		return nil
+	}
+	phone, _ := phones.get(o, &directory.Phone{User: user})
+	return phone
+}
+
 // PhoneNumber returns a person's telephone number.
 func (o *Organization) PhoneNumber(user *directory.User) directory.PhoneNumber {
 	return directory.PhoneNumberOf(user, o.Phone(user.Number), o.record.Phone)

@@ -45,7 +45,10 @@ func organizationFields(f wire.Fields, d *Organization) {
 			f.Later(wire.FifthLevel, func(f wire.Fields) {
 				f.Bool(&o.Suspended)
 				record.EventPosition(f, &d.feed.lost)
-				f.Later(wire.SixthLevel, func(f wire.Fields) { wire.Int(f, &d.sync.counts.Dropped) })
+				f.Later(wire.SixthLevel, func(f wire.Fields) {
+					wire.Int(f, &d.sync.counts.Dropped)
+					record.LaterOrganizationFields(f, &o.OrganizationFields)
+				})
 			})
 		})
 	})

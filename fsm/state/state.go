@@ -114,6 +114,9 @@ func (s *State) PutOrganization(org *directory.Organization) {
 	}
 	s.organizations.Set(organizationRow{o.record.ID, o})
 	s.slugs.Set(nameRow{org.Slug, org.ID})
+	if org.ReferenceID != "" {
+		s.referenceIDs.Set(nameRow{org.ReferenceID, org.ID})
+	}
 	for _, domain := range org.Domains {
 		s.domains.Set(nameRow{domain, org.ID})
 	}
@@ -121,6 +124,7 @@ func (s *State) PutOrganization(org *directory.Organization) {
 
 func (s *State) dropNames(org *directory.Organization) {
 	s.slugs.Delete(nameRow{name: org.Slug})
+	s.referenceIDs.Delete(nameRow{name: org.ReferenceID})
 	for _, domain := range org.Domains {
 		s.domains.Delete(nameRow{name: domain})
 	}

@@ -32,6 +32,7 @@ type tables struct {
 	organizations tree.Of[organizationRow] // by organization id
 	slugs         tree.Of[nameRow]         // by slug
 	domains       tree.Of[nameRow]         // by domain
+	referenceIDs  tree.Of[nameRow]         // by reference id
 	events                                 // of every organization
 	records       records                  // of tables, and what spans the organizations of theirs
 
@@ -61,6 +62,7 @@ func newTables(identity Identity) tables {
 		organizations: tree.New(func(a, b organizationRow) bool { return a.id < b.id }),
 		slugs:         tree.New(lessName),
 		domains:       tree.New(lessName),
+		referenceIDs:  tree.New(lessName),
 		events:        events{tree.New(lessEvent)},
 	}
 }

@@ -16,6 +16,7 @@ var OfOrganization = slices.Concat(
 	directorySyncPages,
 	logPages,
 	settingsPages,
+	attributePages,
 	keyPages,
 	webhookPages,
 	movePages,

@@ -160,6 +160,7 @@ func renameEverybody(v *Visit) (Done, error) {
 // onePerson is what person shows.
 type onePerson struct {
 	api.UserWithGroups
+	Details  []attributeShown
 	Access   api.UserAccess
 	Roles    []string            // that can be given
 	Sessions []api.PersonSession // empty also for those who may not see them
@@ -182,6 +183,9 @@ func person(v *Visit) (any, error) {
 		return nil, err
 	}
 	if shown.Access, err = ask(v, api.Do.GetUserAccess, api.None{}, v.ID); err != nil {
+		return nil, err
+	}
+	if shown.Details, err = v.attributesOf(v.ID); err != nil {
 		return nil, err
 	}
 	if api.Do.ListSessions.May(v.Caller) {

@@ -24,7 +24,7 @@ type ApplicationFields struct {
 	Description    string   `json:"description" is:"length=300 text=prose" flag:"description" usage:"what people read below its name where their applications are listed" doc:"What people read below its name where their applications are listed."`
 	Algorithm      string   `json:"id_token_signed_response_alg,omitempty" label:"id token algorithm" is:"enum=ES256|RS256" flag:"id-token-algorithm" usage:"what signs its ID tokens and logout tokens (ES256 when not given)" doc:"What signs its ID tokens and logout tokens; ES256 when not given."`
 	RefreshTokens  bool     `json:"refresh_tokens" flag:"refresh-tokens" usage:"it gets refresh tokens, which end with the session; --refresh-tokens=false ends it" doc:"It gets refresh tokens. They end with the person's session; those of a public application rotate."`
-	Attributes     []string `json:"attributes" is:"items=50 length=300 text=word" flag:"attribute" usage:"attribute of people that it gets, such as title or department" doc:"The attributes of people that it gets in the claim attributes."`
+	Attributes     []string `json:"attributes" is:"items=100 length=400 text=word" flag:"attribute" usage:"attribute of people that it gets, such as title or department" doc:"The attributes of people that it gets in the claim attributes."`
 }
 
 // NewApplication registers one.

@@ -42,6 +42,7 @@ type Caller struct {
 
 	Rights        []string // those of a key or of a setup link; none: all that the authority may
 	Organizations []string // those that a key of the region is limited to; none: all
+	Attributes    []string // of people, which a key or webhook gets
 	Guest         bool     // has a setup link and no account
 	ReturnURL     string   // where a guest goes in the end; "": nowhere
 }

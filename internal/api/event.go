@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"encoding/json"
+	"time"
+)
 
 // EventOperations are those about the change feed.
 type EventOperations struct {
@@ -14,6 +17,7 @@ type Event struct {
 	Type         string           `json:"type" doc:"What happened, such as user.created or team.member.added."`
 	Time         time.Time        `json:"time"`
 	Organization string           `json:"organization" doc:"The organization's id."`
+	ReferenceID  string           `json:"organization_reference_id,omitempty" doc:"The organization's id in your own database."`
 	Cause        *EventCause      `json:"cause,omitempty"`
 	User         *EventUser       `json:"user,omitempty" doc:"Whom it is about. Events of user.… have the whole record as it was then; others, and those about somebody who is erased, have the id."`
 	Group        *UserGroup       `json:"group,omitempty"`
@@ -24,6 +28,8 @@ type Event struct {
 	Connection   *EventConnection `json:"connection,omitempty"`
 	Log          *EventLog        `json:"log,omitempty" doc:"With audit.… and sign-in.…: the row of the log."`
 	Name         string           `json:"name,omitempty" doc:"With organization.…: what it is called."`
+	Slug         string           `json:"slug,omitempty" doc:"With organization.created and .updated: its short name now."`
+	Domains      []string         `json:"domains,omitempty" doc:"With organization.created and .updated: its verified domains now."`
 	Suspended    bool             `json:"suspended,omitempty" doc:"With organization.…: the operator has suspended it, and nobody of it may use an application."`
 	MovedTo      string           `json:"moved_to,omitempty" doc:"With organization.moved: the address of the cluster that has it now."`
 }
@@ -36,23 +42,27 @@ type EventCause struct {
 
 // EventUser is a person as applications know them.
 type EventUser struct {
-	ID          string     `json:"id"`
-	UserName    string     `json:"user_name,omitempty"`
-	DisplayName string     `json:"display_name,omitempty"`
-	Emails      []string   `json:"emails,omitempty" doc:"In lower case, the primary one first."`
-	ExternalID  string     `json:"external_id,omitempty"`
-	Phone       string     `json:"phone,omitempty" doc:"The telephone number that counts, as +15550100199."`
-	Confirmed   bool       `json:"phone_confirmed,omitempty" doc:"A code that was sent to it came back."`
-	Active      *bool      `json:"active,omitempty"`
-	Source      string     `json:"source,omitempty" is:"enum=scim|invited|root|jit"`
-	Created     *time.Time `json:"created_at,omitempty"`
-	Modified    *time.Time `json:"updated_at,omitempty"`
+	ID          string                     `json:"id"`
+	ReferenceID string                     `json:"reference_id,omitempty" doc:"Their id in your own database."`
+	UserName    string                     `json:"user_name,omitempty"`
+	DisplayName string                     `json:"display_name,omitempty"`
+	Emails      []string                   `json:"emails,omitempty" doc:"In lower case, the primary one first."`
+	Verified    *bool                      `json:"email_verified,omitempty" doc:"The primary address is in one of the organization's domains now."`
+	ExternalID  string                     `json:"external_id,omitempty"`
+	Phone       string                     `json:"phone,omitempty" doc:"The telephone number that counts, as +15550100199."`
+	Confirmed   bool                       `json:"phone_confirmed,omitempty" doc:"A code that was sent to it came back."`
+	Active      *bool                      `json:"active,omitempty"`
+	Source      string                     `json:"source,omitempty" is:"enum=scim|invited|root|jit"`
+	Created     *time.Time                 `json:"created_at,omitempty"`
+	Modified    *time.Time                 `json:"updated_at,omitempty"`
+	Attributes  map[string]json.RawMessage `json:"attributes,omitempty" doc:"Those on the list of the key or webhook, by name."`
 }
 
 // EventTeam names a team.
 type EventTeam struct {
-	ID   string `json:"id"`
-	Name string `json:"name"`
+	ID          string `json:"id"`
+	Name        string `json:"name"`
+	ReferenceID string `json:"reference_id,omitempty" doc:"Its id in your own database."`
 }
 
 // EventLog is a row of an organization's audit log, or of its log of sign-ins.

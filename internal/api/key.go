@@ -18,9 +18,10 @@ type KeyOperations struct {
 
 // NewKey makes a key for a program.
 type NewKey struct {
-	Name    string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"which program has it"`
-	Rights  []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want."`
-	Expires *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the key, such as 90d (a year when not given)" doc:"When the key ends, within five years; a year from now when not given. What a key makes does not outlive it."`
+	Name       string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"which program has it"`
+	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want."`
+	Expires    *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the key, such as 90d (a year when not given)" doc:"When the key ends, within five years; a year from now when not given. What a key makes does not outlive it."`
+	Attributes []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"attribute of people that it gets, such as department" doc:"Attributes of people that it gets, unless an organization withholds them."`
 }
 
 // NewRegionKey makes one that acts as the operator.
@@ -37,6 +38,7 @@ type Key struct {
 	Hint          string     `json:"hint" label:"ends with" doc:"The key's last four characters."`
 	Rights        []string   `json:"rights" none:"all" doc:"None: all that its maker may."`
 	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"Those that the key is limited to; none: all."`
+	Attributes    []string   `json:"attributes" none:"none" doc:"Attributes of people that it gets."`
 	Maker         string     `json:"created_by" label:"made by" doc:"Who made it, as the audit log calls them."`
 	MakerLeft     bool       `json:"creator_left" label:"maker has left" doc:"Whoever made it is not there any more, or is no owner. The key goes on: look whether somebody still needs it."`
 	Created       time.Time  `json:"created_at"`

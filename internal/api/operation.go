@@ -37,6 +37,8 @@ type Operations struct {
 	AuditOperations         `chapter:"Audit"`
 	ResidencyOperations     `chapter:"Residency"`
 	UserOperations          `chapter:"Users"`
+	AttributeOperations     `chapter:"Attributes"`
+	ReferenceOperations     `chapter:"Reference ids"`
 	AccessOperations        `chapter:"Access"`
 	LossOperations          `chapter:"Losses"`
 	RecoveryOperations      `chapter:"Recovery"`

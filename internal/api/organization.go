@@ -7,7 +7,7 @@ type OrganizationOperations struct {
 	CreateOrganization Operation[NewOrganization, Organization]           `call:"POST /organizations" may:"operator organizations:write" doc:"Make an organization" is:"made refuses=403|409"`
 	ListOrganizations  Operation[OrganizationQuery, Organizations]        `call:"GET /organizations" may:"operator organizations:read" doc:"List organizations"`
 	GetOrganization    Operation[None, Organization]                      `call:"GET /organizations/:id" may:"break-glass organizations:read" doc:"Get an organization"`
-	UpdateOrganization Operation[Patch[OrganizationChange], Organization] `call:"PATCH /organizations/:id" may:"owner organizations:write" doc:"Change an organization" is:"refuses=403|409" more:"Owners may change all but domains, root, scim and plan."`
+	UpdateOrganization Operation[Patch[OrganizationChange], Organization] `call:"PATCH /organizations/:id" may:"owner organizations:write" doc:"Change an organization" is:"refuses=403|409" more:"Owners may change all but domains, root, scim, plan, suspended and reference_id."`
 	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"People, groups, tokens, connections and sessions of the organization are gone at once, for good."`
 }
 
@@ -27,6 +27,8 @@ type OrganizationFields struct {
 	SignIn       SignInPolicy `json:"sign_in"`
 	BreakGlass   []string     `json:"break_glass" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"address for when the identity provider fails" doc:"Addresses that may sign in, to the settings of sign-in only, when the identity provider fails; each in one of the domains or below one."`
 	Phone        PhonePolicy  `json:"phone" label:"phone" none:"stays as provisioned"`
+	ReferenceID  string       `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"its id in your own database" doc:"Its id in your own database, unique in the region. For the operator to change."`
+	Withheld     []string     `json:"withheld_attributes,omitempty" is:"items=100 length=400 text=word" flag:"withhold" usage:"attribute of people that no application, key or webhook gets" doc:"Attributes of people that no application, key or webhook gets."`
 }
 
 // Root is the root user, whom SCIM never sees.
@@ -86,7 +88,8 @@ type Organizations struct {
 
 // OrganizationQuery asks for a page of organizations.
 type OrganizationQuery struct {
-	Slug   string `json:"slug" is:"length=63 text=slug" doc:"Only the organization with this slug."`
-	Search string `json:"search" is:"length=200 text=name" doc:"Only organizations with this in their name, slug or a domain, in any letter case."`
+	Slug        string `json:"slug" is:"length=63 text=slug" doc:"Only the organization with this slug."`
+	ReferenceID string `json:"reference_id" is:"length=128 text=word" flag:"reference-id" usage:"its id in your own database" doc:"Only the organization with this reference id."`
+	Search      string `json:"search" is:"length=200 text=name" doc:"Only organizations with this in their name, slug or a domain, in any letter case, or with this reference id."`
 	Paging
 }

@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"encoding/json"
+	"time"
+)
 
 // UserOperations are those about users.
 type UserOperations struct {
@@ -62,6 +65,7 @@ type User struct {
 	DisplayName string    `json:"display_name"`
 	Emails      []string  `json:"emails" doc:"In lower case, the primary one first."`
 	ExternalID  string    `json:"external_id,omitempty" label:"external id"`
+	ReferenceID string    `json:"reference_id,omitempty" doc:"Its id in your own database."`
 	Active      bool      `json:"active"`
 	Source      string    `json:"source" is:"enum=scim|invited|root|jit" doc:"Who owns the user: the IdP, people who invite by hand, or, for the root user, nobody."`
 	Created     time.Time `json:"created_at"`
@@ -69,7 +73,8 @@ type User struct {
 	Role        string    `json:"role,omitempty" label:"-" doc:"In lists: the highest of owner, administrator and member that the user has in the organization; none for who is deactivated."`
 	Roles       []string  `json:"roles,omitempty" label:"-" doc:"In lists: the roles of the region that the user has besides."`
 
-	Invitation *Invitation `json:"invitation,omitempty"`
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty" label:"-" doc:"Those on the list of the key that asks, by name."`
+	Invitation *Invitation                `json:"invitation,omitempty"`
 }
 
 // UserWithGroups is a user, maybe a deleted one, with the groups that it is a direct member of.
@@ -153,14 +158,15 @@ type RenamingCollision struct {
 
 // UserQuery asks for a page of an organization's users.
 type UserQuery struct {
-	Source string `json:"source" is:"enum=scim|invited|root|jit" flag:"source" usage:"scim, invited, root or jit" doc:"Only users of this source."`
-	Active *bool  `json:"active,omitempty" flag:"active" usage:"true or false" doc:"Only users that are active, or that are not."`
-	Prefix string `json:"prefix" is:"text=name" flag:"prefix" usage:"how the user name begins" doc:"Only users whose user name begins so, in any letter case; they come by name."`
-	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the user name, display name or address" doc:"Only users with this in their user name, display name or an address, in any letter case."`
-	Team   string `json:"team" is:"length=200 text=name" flag:"team" usage:"id or name of a team" doc:"Only users who are in this team, by whatever leads there; its id or its name."`
-	Role   string `json:"role" is:"length=63 text=slug" flag:"role" usage:"owner, administrator, member, or a role of the region" doc:"Only users with this role in the organization, by whatever leads there; of owner, administrator and member each has the highest only."`
-	Named  string `json:"named" is:"text=name" doc:"Only users with this user name or e-mail address, in any letter case; they come by name."`
-	Order  string `json:"order" is:"enum=name" flag:"order" usage:"name: sorted by what lists call people" doc:"name: sorted by display name. Otherwise users come as they were made, which costs least."`
+	Source      string `json:"source" is:"enum=scim|invited|root|jit" flag:"source" usage:"scim, invited, root or jit" doc:"Only users of this source."`
+	Active      *bool  `json:"active,omitempty" flag:"active" usage:"true or false" doc:"Only users that are active, or that are not."`
+	Prefix      string `json:"prefix" is:"text=name" flag:"prefix" usage:"how the user name begins" doc:"Only users whose user name begins so, in any letter case; they come by name."`
+	Search      string `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the user name, display name or address" doc:"Only users with this in their user name, display name or an address, in any letter case."`
+	Team        string `json:"team" is:"length=200 text=name" flag:"team" usage:"id or name of a team" doc:"Only users who are in this team, by whatever leads there; its id or its name."`
+	Role        string `json:"role" is:"length=63 text=slug" flag:"role" usage:"owner, administrator, member, or a role of the region" doc:"Only users with this role in the organization, by whatever leads there; of owner, administrator and member each has the highest only."`
+	Named       string `json:"named" is:"text=name" doc:"Only users with this user name or e-mail address, in any letter case; they come by name."`
+	ReferenceID string `json:"reference_id" is:"length=128 text=word" flag:"reference-id" usage:"the id in your own database" doc:"Only the user with this reference id."`
+	Order       string `json:"order" is:"enum=name" flag:"order" usage:"name: sorted by what lists call people" doc:"name: sorted by display name. Otherwise users come as they were made, which costs least."`
 	Paging
 }
 

@@ -17,10 +17,11 @@ type WebhookOperations struct {
 
 // WebhookFields is what is chosen about an address that events are sent to.
 type WebhookFields struct {
-	Name   string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
-	URL    string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"where events are sent, by POST"`
-	Types  []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"which events: a type, or how types begin, such as user." doc:"Which events: a type, or how types begin, such as user. with its dot. None: all."`
-	Paused bool     `json:"paused" flag:"paused" usage:"send nothing for now; --paused=false goes on where it was"`
+	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"what to call it"`
+	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"where events are sent, by POST"`
+	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"which events: a type, or how types begin, such as user." doc:"Which events: a type, or how types begin, such as user. with its dot. None: all."`
+	Paused     bool     `json:"paused" flag:"paused" usage:"send nothing for now; --paused=false goes on where it was"`
+	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"attribute of people that it gets, such as department" doc:"Attributes of people that it gets, unless an organization withholds them."`
 }
 
 // Webhook is everything but the secret.

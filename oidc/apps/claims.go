@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
+	"maps"
 	"slices"
-	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -31,6 +32,9 @@ const (
 	maxTeamsAsked = 1000
 )
 
+// maxAttributeBytes bounds the attributes in an ID token, for the same reason.
+const maxAttributeBytes = 1024
+
 const (
 	typeIDToken     = "JWT"
 	typeLogoutToken = "logout+jwt"
@@ -42,6 +46,13 @@ type Claims struct {
 	Subject       directory.ResourceID `json:"sub"`
 	Name          string               `json:"name,omitempty"`
 	UserName      string               `json:"preferred_username,omitempty"`
+	ReferenceID   string               `json:"reference_id,omitempty"`
+	GivenName     json.RawMessage      `json:"given_name,omitempty"`
+	FamilyName    json.RawMessage      `json:"family_name,omitempty"`
+	Locale        json.RawMessage      `json:"locale,omitempty"`
+	Zone          json.RawMessage      `json:"zoneinfo,omitempty"`
+	Attributes    directory.Attributes `json:"attributes,omitempty"`           // those on the application's list
+	AttributesCut bool                 `json:"attributes_truncated,omitempty"` // userinfo has more
 	Email         string               `json:"email,omitempty"`
 	EmailVerified *bool                `json:"email_verified,omitempty"`        // the address is in a domain of the organization's
 	Phone         string               `json:"phone_number,omitempty"`          // as of ITU-T E.164
@@ -60,10 +71,11 @@ type Claims struct {
 }
 
 type claimOrganization struct {
-	ID    directory.OrganizationID `json:"id"`
-	Slug  string                   `json:"slug"`
-	Name  string                   `json:"name"`
-	Phone *claimPhone              `json:"phone_policy,omitempty"` // for people whom the organization provisioned
+	ID          directory.OrganizationID `json:"id"`
+	Slug        string                   `json:"slug"`
+	Name        string                   `json:"name"`
+	ReferenceID string                   `json:"reference_id,omitempty"`
+	Phone       *claimPhone              `json:"phone_policy,omitempty"` // for people whom the organization provisioned
 }
 
 // claimPhone is a directory.PhonePolicy, in the words of the API.
@@ -73,9 +85,10 @@ type claimPhone struct {
 }
 
 type claimTeam struct {
-	ID   directory.TeamID `json:"id"`
-	Name string           `json:"name"`
-	Role directory.RoleID `json:"role"`
+	ID          directory.TeamID `json:"id"`
+	Name        string           `json:"name"`
+	Role        directory.RoleID `json:"role"`
+	ReferenceID string           `json:"reference_id,omitempty"`
 }
 
 // idToken is OpenID Connect Core §2.
@@ -89,24 +102,31 @@ type idToken struct {
 	AccessHash string                  `json:"at_hash"`
 }
 
-// claimsOf derives the claims that the scopes allow.
-func (s *Service) claimsOf(o *state.Organization, who Who, scopes []string, teams int) Claims {
+// claimsOf derives the claims that an application gets with the scopes.
+func (s *Service) claimsOf(o *state.Organization, who Who, a *directory.Application, scopes []string, teams int) Claims {
 	access := o.Access(who.User, s.now())
 	c := Claims{
 		Subject:      who.User.ID,
+		ReferenceID:  o.ReferenceID(directory.OfUser, string(who.User.ID)),
+		Attributes:   who.Organization.Disclose(who.User, a.Attributes),
 		Organization: organizationOf(who),
 		Role:         access.Role, Roles: access.Roles, Session: who.Session.ID, AuthTime: seconds(authTime(who.Session)),
 		Methods: who.Session.Methods, Context: who.Session.Context, SessionExpiry: seconds(who.Session.Expires),
 	}
 	c.Teams = teamsOf(&access, teams)
+	for i, team := range c.Teams {
+		c.Teams[i].ReferenceID = o.ReferenceID(directory.OfTeam, string(team.ID))
+	}
 	if len(c.Teams) < len(access.Teams) {
 		c.TeamsCut, c.TeamsURL = true, s.Region.URL+PathUserinfo
 	}
 	if slices.Contains(scopes, scopeProfile) {
 		c.Name, c.UserName = cmp.Or(who.User.DisplayName, who.User.UserName), who.User.UserName
+		p := who.Organization.Disclose(who.User, directory.ProfileAttributes)
+		c.GivenName, c.FamilyName, c.Locale, c.Zone = p["given_name"], p["family_name"], p["locale"], p["zoneinfo"]
 	}
 	if email := who.User.Email(); email != "" && slices.Contains(scopes, scopeEmail) {
-		verified := isOfDomains(email, who.Organization.Domains)
+		verified := who.Organization.Verifies(email)
 		c.Email, c.EmailVerified = email, &verified
 	}
 	if slices.Contains(scopes, scopePhone) {
@@ -117,10 +137,24 @@ func (s *Service) claimsOf(o *state.Organization, who Who, scopes []string, team
 	return c
 }
 
+// forToken leaves out the attributes that do not fit an ID token.
+func (c Claims) forToken() Claims {
+	room := maxAttributeBytes
+	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
+		if size := len(name) + len(c.Attributes[name]); size <= room {
+			room -= size
+		} else {
+			delete(c.Attributes, name)
+			c.AttributesCut = true
+		}
+	}
+	return c
+}
+
 // organizationOf returns the organization, and what it decides for those whom it provisioned: all others have their telephone
 // number from themselves.
 func organizationOf(who Who) claimOrganization {
-	c := claimOrganization{ID: who.Organization.ID, Slug: who.Organization.Slug, Name: who.Organization.Name}
+	c := claimOrganization{ID: who.Organization.ID, Slug: who.Organization.Slug, Name: who.Organization.Name, ReferenceID: who.Organization.ReferenceID}
 	if who.User.Source == directory.SourceSCIM {
 		phone := claimPhone(who.Organization.Phone)
 		c.Phone = &phone
@@ -133,17 +167,10 @@ func teamsOf(access *directory.Access, limit int) []claimTeam {
 	teams := make([]claimTeam, min(limit, len(access.Teams)))
 	for i := range teams {
 		team := &access.Teams[i]
-		teams[i] = claimTeam{team.ID, team.Name, team.Role}
+		teams[i] = claimTeam{ID: team.ID, Name: team.Name, Role: team.Role}
 	}
 	slices.SortFunc(teams, func(a, b claimTeam) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return teams
-}
-
-// isOfDomains reports whether a folded address is in one of the domains itself: only then does the organization's word for it
-// count.
-func isOfDomains(email string, domains []string) bool {
-	_, domain, _ := strings.Cut(email, "@")
-	return slices.Contains(domains, domain)
 }
 
 // authTime is when the person authenticated, as far as anybody said.

@@ -147,7 +147,7 @@ func (s *Service) mint(view *state.View, o *state.Organization, who Who, a *dire
 		return Tokens{}, err
 	}
 	signed, err := s.sign(view, a, typeIDToken, idToken{
-		Claims: s.claimsOf(o, who, t.scopes, maxTeams), Issuer: s.issuer, Audience: a.ID,
+		Claims: s.claimsOf(o, who, a, t.scopes, maxTeams).forToken(), Issuer: s.issuer, Audience: a.ID,
 		Issued: seconds(t.issued), Expires: seconds(expires), Nonce: t.nonce, AccessHash: halfHash(text),
 	})
 	if err != nil {

@@ -19,8 +19,9 @@ func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, er
 	// The session was there when the token was made, so what this node does not see it may not see yet.
 	var who Who
 	var o *state.Organization
+	var application *directory.Application
 	_, ok, err := s.find(ctx, func(view *state.View) (found bool) {
-		if _, found = view.Application(t.Application); found {
+		if application, found = view.Application(t.Application); found {
 			who, o, found = s.behind(view, directory.Hash(t.Session))
 		}
 		return found
@@ -31,5 +32,5 @@ func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, er
 	case !ok:
 		return Claims{}, authserver.Refuse(authserver.CodeInvalidToken, "the session of this access token has ended")
 	}
-	return s.claimsOf(o, who, t.Scopes, maxTeamsAsked), nil
+	return s.claimsOf(o, who, application, t.Scopes, maxTeamsAsked), nil
 }

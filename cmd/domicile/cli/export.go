@@ -26,6 +26,7 @@ var noFile = map[string]string{
 	api.Do.GetUser.ID:                "users.json has all of it",
 	api.Do.GetSnapshot.ID:            "users.json and groups.json have what it tells of people",
 	api.Do.ListUserLinks.ID:          "links.json has them",
+	api.Do.ListUserAttributes.ID:     "scim-users.json has them",
 	api.Do.GetTeam.ID:                inList,
 	api.Do.GetDomain.ID:              inList,
 	api.Do.GetSchema.ID:              inList,

@@ -17,7 +17,7 @@ func newOrgCommand() *cobra.Command {
 	get.Use, remove.Use = "get SLUG|ID", "delete SLUG|ID"
 	return group("org", "Organizations of a region", t,
 		newOrgCreateCommand(n), list(n, "list", do.ListOrganizations, "List all organizations"), get, newOrgUpdateCommand(n), remove,
-		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t))
+		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t), newOrgAttributesCommand(t))
 }
 
 func organizationNoun(t *target) noun[api.Organization] {

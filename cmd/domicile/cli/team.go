@@ -31,7 +31,7 @@ func newTeamCommand() *cobra.Command {
 		show(n, "get", do.GetTeam, "Show a team"),
 		show(n, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
 		say(t, "delete", do.DeleteTeam, "", "Team %s is deleted."),
-		list(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t))
+		list(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t), newSetReferenceCommand(t, "team", "Payments"))
 }
 
 // findTeam finds a team by its id or its name.

@@ -29,7 +29,7 @@ func newUserCommand() *cobra.Command {
 		newUserConvertCommand(t), newUserRenameCommand(t),
 		list(deletedUsers, "deleted", do.ListDeletedUsers, "List the deleted users that may be restored"),
 		show(n, "restore", do.RestoreUser, ""), say(t, "erase", do.EraseUser, "", "User %s is erased."),
-		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t))
+		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t), newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
 
 // groupsOf names the groups that a user is in.

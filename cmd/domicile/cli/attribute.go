@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/api"
+)
+
+func newOrgAttributesCommand(t *target) *cobra.Command {
+	n := noun[api.Attribute]{
+		target: t, columns: "ATTRIBUTE name, WITHHELD withheld, LISTED FOR", computed: map[string]func(*api.Attribute) string{"LISTED FOR": recipientsOf},
+	}
+	cmd := list(n, "attributes", api.Do.ListAttributes, "")
+	cmd.Example = "domicile org attributes acme\ndomicile org update acme --withhold manager,employee_number"
+	return cmd
+}
+
+func recipientsOf(a *api.Attribute) string {
+	var all []string
+	if a.Profile {
+		all = append(all, "all applications")
+	}
+	for _, r := range a.Recipients {
+		all = append(all, r.Kind+" "+r.Name)
+	}
+	return orDash(strings.Join(all, ", "))
+}
+
+func newUserAttributesCommand(t *target) *cobra.Command {
+	n := noun[api.UserAttribute]{target: t, columns: "ATTRIBUTE name, VALUE value", none: "No attributes."}
+	return list(n, "attributes", api.Do.ListUserAttributes, "")
+}

@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"cmp"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/api"
+)
+
+// newSetReferenceCommand makes the command for a "user" or a "team".
+func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
+	return &cobra.Command{
+		Use: "set-reference-id ORGANIZATION " + called(kind) + " REFERENCE-ID", Args: Arguments(cobra.ExactArgs(3)),
+		Short:   "Give a " + kind + " the id that it has in your own database; an empty one removes it",
+		Example: "domicile " + kind + " set-reference-id acme " + example + " 4711",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, path, err := t.organization(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			id, err := c.id(cmd.Context(), api.Do.PutReferenceIds.Row, path, path+"/"+kind+"s", kind, args[1])
+			if err != nil {
+				return err
+			}
+			body := map[string][]api.Reference{kind + "s": {{ID: id, ReferenceID: args[2]}}}
+			if err := c.call(cmd.Context(), http.MethodPut, path+"/reference-ids", body, nil); err != nil {
+				return err
+			}
+			return t.Done(cmd.OutOrStdout(), "The reference id of %s is %s.", args[1], cmp.Or(args[2], "removed"))
+		},
+	}
+}

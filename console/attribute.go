@@ -1,0 +1,71 @@
+package console
+
+import (
+	"context"
+	"encoding/json"
+
+	"domicile/console/ledger"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/scim/schema"
+)
+
+// listAttributes says which attributes an organization's people can have, and who gets each. Errors: KindNotFound.
+func (s *Service) listAttributes(ctx context.Context, at api.At, _ api.None) (api.Attributes, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Attributes{}, err
+	}
+	o, err := ledger.Find(view, at)
+	if err != nil {
+		return api.Attributes{}, err
+	}
+	org, now := o.Record(), directory.Time(s.deps.Now().UnixMicro())
+	recipients := view.Recipients(org.ID)
+	return api.Attributes{Attributes: ledger.Each(attributesOf(o), func(name string) api.Attribute {
+		shown := api.Attribute{Name: name, Withheld: directory.Lists(org.Withheld, name), Profile: directory.Lists(directory.ProfileAttributes, name)}
+		for _, r := range recipients {
+			if directory.Lists(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
+				shown.Recipients = append(shown.Recipients, api.Recipient{Kind: r.Kind, Name: r.Name})
+			}
+		}
+		return shown
+	})}, nil
+}
+
+// attributesOf names the standard attributes, and those of an organization's schemas that are stored.
+func attributesOf(o *state.Organization) []string {
+	names := directory.StandardAttributes()
+	for kept := range o.Schemas() {
+		extension, err := schema.ParseExtension([]byte(kept.Document))
+		if err != nil || kept.Resource != "User" {
+			continue
+		}
+		for _, a := range extension.Attributes {
+			if a.Stored() {
+				names = append(names, kept.URN+":"+a.Name)
+			}
+		}
+	}
+	return names
+}
+
+// listUserAttributes returns those of a user's attributes that the caller may see. Errors: KindNotFound.
+func (s *Service) listUserAttributes(ctx context.Context, at api.At, _ api.None) (shown api.UserAttributes, err error) {
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return shown, err
+	}
+	user, ok := o.User(directory.ResourceID(at.ID))
+	if !ok {
+		return shown, noUser(directory.ResourceID(at.ID))
+	}
+	for name, value := range user.AllAttributes() {
+		withheld := directory.Lists(o.Record().Withheld, name)
+		if at.User != "" || !withheld && ledger.Gets(at, name) {
+			shown.Attributes = append(shown.Attributes, api.UserAttribute{Name: name, Value: json.RawMessage(value), Withheld: withheld})
+		}
+	}
+	return shown, nil
+}

@@ -1,0 +1,25 @@
+package ledger
+
+import (
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// Gets reports whether the caller may have an attribute that is not withheld: a key only if it is on its list.
+func Gets(at api.At, name string) bool {
+	return len(at.Rights) == 0 || directory.Lists(at.Attributes, name)
+}
+
+// MayList checks the list of attributes that the caller gives an application, key or webhook, which had another one before. A key cannot
+// hand on what it does not get. Errors: KindInvalid, KindTooLarge, KindForbidden.
+func MayList(at api.At, list, before []string) error {
+	if err := directory.ValidateAttributes("attributes", list); err != nil {
+		return err
+	}
+	for _, name := range list {
+		if !directory.Lists(before, name) && !Gets(at, name) {
+			return directory.Errorf(directory.KindForbidden, "attributes", "the key that asks does not get the attribute %s, and cannot give it", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,40 @@
+package api
+
+import "encoding/json"
+
+// AttributeOperations are those about the attributes of people.
+type AttributeOperations struct {
+	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner organizations:read" doc:"List the attributes of people, and who gets each" more:"To withhold one, change the organization's withheld_attributes."`
+	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all of them, the operator those that are not withheld, and a key those of these that are on its list."`
+}
+
+// Attribute is one that people of an organization can have.
+type Attribute struct {
+	Name       string      `json:"name"`
+	Withheld   bool        `json:"withheld" doc:"The organization lets nobody have it."`
+	Profile    bool        `json:"profile" doc:"Every application gets it with the scope profile, unless it is withheld."`
+	Recipients []Recipient `json:"recipients" doc:"Who has it on their list."`
+}
+
+// Recipient has an attribute on its list.
+type Recipient struct {
+	Kind string `json:"kind" is:"enum=application|key|webhook"`
+	Name string `json:"name"`
+}
+
+// Attributes is a list of them.
+type Attributes struct {
+	Attributes []Attribute `json:"attributes"`
+}
+
+// UserAttribute is an attribute that somebody has.
+type UserAttribute struct {
+	Name     string          `json:"name"`
+	Value    json.RawMessage `json:"value"`
+	Withheld bool            `json:"withheld" doc:"The organization lets nobody have it."`
+}
+
+// UserAttributes is a list of them.
+type UserAttributes struct {
+	Attributes []UserAttribute `json:"attributes"`
+}
