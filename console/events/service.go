@@ -67,7 +67,7 @@ type Page struct {
 	Events []Placed
 	Next   directory.EventPosition // from where to go on
 	More   bool                    // there are further events already
-	Seq    uint64                  // of the ledger that was read
+	View   *state.View             // that was read
 }
 
 // List returns the events after one: of an organization, or without one of the whole region. Errors: KindInvalid; KindGone when some of them
@@ -220,7 +220,7 @@ func feedOf(view *state.View, at api.At) (rows, error) {
 func pageOf(view *state.View, at api.At, after directory.EventPosition, want Want) (page Page, err error) {
 	if move := view.Move(directory.OrganizationID(at.Organization)); move.State == directory.MoveLeft && after.Seq < move.Version {
 		last := move.Event()
-		return Page{Events: slices.Collect(unfold(view, at.Attributes, slices.Values([]*directory.EventRow{last}), after)), Next: last.EventPosition, Seq: view.Seq()}, nil
+		return Page{Events: slices.Collect(unfold(view, at.Attributes, slices.Values([]*directory.EventRow{last}), after)), Next: last.EventPosition, View: view}, nil
 	}
 	feed, err := feedOf(view, at)
 	if err != nil {
@@ -232,7 +232,7 @@ func pageOf(view *state.View, at api.At, after directory.EventPosition, want Wan
 		return page, directory.Errorf(directory.KindGone, "after",
 			"events after this place are not kept any more, or the region was restored from a backup: read a snapshot and go on from its end")
 	}
-	page.Next, page.Seq = after, view.Seq()
+	page.Next, page.View = after, view
 	first := firstAfter{after: after, size: want.Size + 1}
 	first.take(unfold(view, at.Attributes, feed.Events(after), after))
 	if want.Logs && ofOrganization {

@@ -171,7 +171,7 @@ func (s *Service) next(ctx context.Context, w *directory.Webhook) (events.Page, 
 	at := readerFor(w)
 	page, err := s.Events.After(ctx, at, w.Cursor, events.Want{Size: batch, Logs: w.WantsLogs()})
 	if err == nil && len(page.Events) == 0 {
-		s.Events.Wait(ctx, page.Seq, idle) // for an event, or for another choice about the webhook
+		s.Events.Wait(ctx, page.View.Seq(), idle) // for an event, or for another choice about the webhook
 	}
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
@@ -214,7 +214,7 @@ func (p *passing) next(event *events.Placed) bool {
 }
 
 // endsAccess reports whether an event says that somebody may not come in any more, and that is still so: what gave the access back since may
-// have been taken already, and would not come again.
+// have been taken already, and would not come again. The view must not be older than the event.
 func endsAccess(view *state.View, event *events.Placed) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -269,7 +269,7 @@ func (s *Service) urgent(ctx context.Context, w *directory.Webhook, view *state.
 			return false
 		}
 		for i := range page.Events {
-			if event := &page.Events[i]; ahead.next(event) && w.Wants(event.Type) && endsAccess(view, event) && !send(*event) {
+			if event := &page.Events[i]; ahead.next(event) && w.Wants(event.Type) && endsAccess(page.View, event) && !send(*event) {
 				return false
 			}
 		}

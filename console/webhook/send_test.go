@@ -23,6 +23,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
@@ -214,6 +215,38 @@ func TestWebhook_passing(t *testing.T) {
 	if took := time.Since(began); took > 2*time.Second {
 		t.Errorf("it took %s", took)
 	}
+}
+
+// readingAfter does something right before each read of the ledger.
+type readingAfter struct {
+	state.Viewer
+	do func()
+}
+
+func (r readingAfter) View(ctx context.Context, fresh state.Freshness) (*state.View, error) {
+	r.do()
+	return r.Viewer.View(ctx, fresh)
+}
+
+// A deletion passes also if it comes between the sender's look at the webhook and its look at the feed.
+func TestWebhook_passingMeanwhile(t *testing.T) {
+	w, r := newWorld(t), newReceiver(t)
+	r.refuse = func(e api.Event) int {
+		if e.Type == "user.created" {
+			return http.StatusInternalServerError
+		}
+		return 0
+	}
+	w.create(t, r, "user.")
+	w.person("ada")
+	reads := 0
+	w.Events = events.New(readingAfter{w.ledger, func() {
+		if reads++; reads == 2 { // the first one found the event that is refused
+			w.ledger.Must(acme, &command.DeleteUser{ID: "ada"})
+		}
+	}})
+	w.send(t)
+	r.await(t, "user.deleted ada")
 }
 
 // What ends somebody's access is held back by nobody else's, also if that is refused as well; and the log has every try.
