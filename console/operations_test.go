@@ -21,9 +21,10 @@ var least = map[api.Authority]string{
 		createKey listKeys revokeKey createConsoleLink allowMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
-		putReferenceIds getRegionSnapshot`,
+		updateBrand deleteBrand putReferenceIds getRegionSnapshot`,
 	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
+		getBrand
 		requestDirectorySync withdrawDirectorySync activateDirectorySync updateOrganization createScimToken listScimTokens revokeScimToken
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog

@@ -11,6 +11,7 @@ import (
 
 	"domicile/console/access"
 	"domicile/console/backup"
+	"domicile/console/brand"
 	"domicile/console/events"
 	"domicile/console/ledger"
 	"domicile/console/move"
@@ -93,7 +94,8 @@ func New(deps Deps) (*Service, error) {
 	recoveries := &recovery.Service{Ledger: books, Backups: deps.Backups, Take: s.Backup, Try: deps.Try, Now: deps.Now}
 	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Try: deps.Try, Now: deps.Now}
 	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
-	for _, operation := range slices.Concat(s.Operations(), recoveries.Operations(), moves.Operations(), reports.Operations(), deps.Others) {
+	brands := brand.Service{Ledger: books}
+	for _, operation := range slices.Concat(s.Operations(), recoveries.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {
 		s.operations[operation.ID] = operation
 	}
 	return s, nil

@@ -86,8 +86,8 @@ mail:
 # How the product shows itself on pages and in mails. The same on every node. Default: as Domicile.
 brand:
   name: ""                                    # Harbour Cloud
-  logo: ""                                    # /etc/domicile/logo.svg, or a PNG; at most 256 KiB
-  color: ""                                   # "#7a1fa2": buttons and links, dark enough to be read
+  logo: ""                                    # /etc/domicile/logo.svg, or a PNG or JPEG; at most 256 KiB
+  color: ""                                   # "#7a1fa2": buttons and links
   support_url: ""                             # https://help.example.com, or mailto:help@example.com
 
 # Your service that sends codes to people's telephones: it gets a signed POST for each (docs/configuration.md, "Text messages").

@@ -69,6 +69,7 @@ var table = map[command.Kind]applyFunc{
 	command.KindCreateSCIMClient:        in(createSCIMClient),
 	command.KindDeleteSCIMClient:        in(deleteSCIMClient),
 	command.KindTouchTokens:             on(touchTokens),
+	command.KindPutBrand:                in(putBrand),
 	command.KindPutSchema:               in(putSchema),
 	command.KindDeleteSchema:            in(deleteSchema),
 	command.KindStageMembers:            in(stageMembers),

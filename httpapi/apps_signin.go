@@ -143,6 +143,7 @@ func (a *server) leaveApp(c *gin.Context) error {
 	if !bye.Ask {
 		return a.part(c, bye)
 	}
+	_, _ = a.who(c) // whose brand the page has
 	page := ui.LeaveApplication{
 		Frame: a.frame("Sign out"), Name: bye.Person, Application: bye.Application, Action: apps.PathLogout,
 		Hidden: []ui.Field{{Name: fieldConfirm, Value: "yes"}},

@@ -123,6 +123,7 @@ func (a *server) visit(c *gin.Context, page *pages.Page) (v *pages.Visit, answer
 	if err != nil {
 		return nil, false, err
 	}
+	about(c, o.ID)
 	if !page.For.May(caller) {
 		return nil, false, directory.Errorf(directory.KindForbidden, "", "your role in %s does not open this page", o.Name)
 	}
@@ -201,6 +202,9 @@ func (a *server) showPage(all []pages.Page, page *pages.Page) handler {
 // refused is shown again as it was typed.
 func (a *server) actOnPage(all []pages.Page, page *pages.Page) handler {
 	return func(c *gin.Context) error {
+		if err := readUpload(c.Request); err != nil {
+			return err
+		}
 		_, answered, err := a.form(c)
 		if answered {
 			return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/gin-gonic/gin"
 
@@ -70,7 +71,10 @@ func (a *server) showEntrance(c *gin.Context, e *entrance, status int, said func
 	if target := oidc.ReturnTo(said("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.Back, page.Self = toward(pathLogin, page.ReturnTo), toward(e.path, page.ReturnTo)
+	page.Back, page.Self = toward(pathLogin, page.ReturnTo), a.inBrand(c, toward(e.path, page.ReturnTo))
+	if own := a.inBrand(c, page.Back); !strings.HasPrefix(own, pathLocal+"?") { // the organization has a provider
+		page.Back = own
+	}
 	prompt, err := a.Local.AskPasskey(c.Request.Context())
 	if err != nil {
 		return a.refuseLocal(c, err, e.path, page.ReturnTo)
@@ -162,6 +166,7 @@ func (a *server) firstStep(c *gin.Context, e *entrance, notice string, take func
 // askCode goes on to the page that asks for the mailed code.
 func (a *server) askCode(c *gin.Context, e *entrance, cookie local.Cookie, returnTo string) error {
 	a.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
+	a.keepBrand(c)
 	return redirect(c, toward(e.code(), returnTo))
 }
 
@@ -176,8 +181,9 @@ func (a *server) enterCode(e *entrance) handler {
 }
 
 func (a *server) showCode(c *gin.Context, e *entrance, status int, returnTo, notice string) error {
+	a.keptBrand(c)
 	page := ui.MailedCode{
-		Frame: a.frame(e.title), Action: e.code(), ReturnTo: oidc.ReturnTo(returnTo), Back: toward(e.path, returnTo), Notice: notice,
+		Frame: a.frame(e.title), Action: e.code(), ReturnTo: oidc.ReturnTo(returnTo), Back: a.inBrand(c, toward(e.path, returnTo)), Notice: notice,
 	}
 	page.Self = toward(e.code(), returnTo)
 	return a.show(c, status, page)
@@ -190,6 +196,7 @@ func (a *server) signInWithCode(e *entrance) handler {
 		if answered {
 			return err
 		}
+		a.keptBrand(c)
 		done, err := a.Local.CheckCode(c.Request.Context(), a.visitOf(c), said("code"))
 		switch class := classOf(err); {
 		case class == local.ClassForm, class == local.ClassWrong:

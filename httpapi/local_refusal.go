@@ -44,7 +44,7 @@ func (a *server) refuseLocal(c *gin.Context, err error, back, returnTo string) e
 	page := said.Message
 	page.Frame, page.Reference = a.frame(page.Heading), refusal.Reference
 	if page.Action != "" && page.Link == "" {
-		page.Link = toward(back, returnTo)
+		page.Link = a.inBrand(c, toward(back, returnTo))
 	}
 	if said.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", retryPage)

@@ -91,6 +91,7 @@ func (a *server) showMade(c *gin.Context, made local.Enrolled, next string) erro
 	if made.Drop != "" {
 		a.dropCookie(c, made.Drop)
 	}
+	next = a.inBrand(c, next)
 	if len(made.Recovery) == 0 {
 		return a.show(c, http.StatusOK, ui.Message{
 			Frame: a.frame("Passkey added"), Tone: ui.ToneCalm, Heading: "Your passkey is ready",

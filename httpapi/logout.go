@@ -72,6 +72,8 @@ func (a *server) logout(c *gin.Context) error {
 func (a *server) part(c *gin.Context, bye apps.Goodbye) error {
 	var farewell oidc.Farewell
 	if session := a.sessionToken(c.Request); session != "" { // else there is nothing to end, and the region need not be asked
+		_, _ = a.who(c) // whose brand the last page has
+		a.keepBrand(c)
 		var err error
 		farewell, err = a.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, a.SignIn.HintCookie()))
 		if err != nil {
@@ -120,9 +122,10 @@ func (a *server) signedOut(c *gin.Context) error {
 }
 
 func (a *server) showSignedOut(c *gin.Context, text string) error {
+	a.keptBrand(c)
 	return a.show(c, http.StatusOK, ui.Message{
 		Frame: a.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
-		Action: "Sign in", Link: pathLogin,
+		Action: "Sign in", Link: a.inBrand(c, pathLogin),
 	})
 }
 

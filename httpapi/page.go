@@ -54,7 +54,7 @@ func (a *server) frame(title string) ui.Frame {
 // show answers with a page.
 func (a *server) show(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
-	if err := a.pages.Render(&body, a.language(c), page); err != nil {
+	if err := a.pages.Render(&body, a.language(c), a.branded(c, page)); err != nil {
 		return err
 	}
 	h := c.Writer.Header()
@@ -127,20 +127,25 @@ func redirect(c *gin.Context, path string) error {
 	return nil
 }
 
-// asset answers GET /static/:file. A name contains the hash of its content, so browsers need not ask again.
+// asset answers GET /static/:file.
 func (a *server) asset(c *gin.Context) error {
 	asset, ok := a.pages.Asset(c.Param("file"))
 	if !ok {
 		asset, ok = a.Brand().Asset(c.Param("file"))
 	}
-	if !ok {
+	return sendAsset(c, asset, ok)
+}
+
+// sendAsset answers with an asset, if it was found. A name contains the hash of its content, so browsers need not ask again.
+func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
+	if !found {
 		return statusRefusal(http.StatusNotFound)
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", asset.ContentType)
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
-	if strings.HasPrefix(asset.ContentType, "image/svg") { // drawings have styles of their own
-		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+	if strings.HasPrefix(asset.ContentType, "image/svg") { // drawings have styles and pictures of their own; opened by itself, one can do nothing
+		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox")
 	}
 	_, _ = c.Writer.Write(asset.Body)
 	return nil

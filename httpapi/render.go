@@ -113,10 +113,10 @@ func sayPage(a *server, c *gin.Context, r *refusal, requestID string) {
 	default: // whoever got there is signed in
 		action, link = "Back to the console", pathConsole
 	}
-	err := a.pages.Render(&page, a.language(c), ui.Message{
+	err := a.pages.Render(&page, a.language(c), a.branded(c, ui.Message{
 		Frame: a.frame(r.title),
 		Tone:  tone, Heading: r.title, Text: ui.Sentence(a.language(c).Told(r.detail)), Reference: requestID, Action: action, Link: link, Typed: typed,
-	})
+	}))
 	if err != nil {
 		page.WriteString(template.HTMLEscapeString(r.title)) // the plainest page works when nothing else does
 	}

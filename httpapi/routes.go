@@ -136,6 +136,7 @@ func (a *server) signInRoutes() []route {
 		{http.MethodGet, console.EnterPath + ":secret", classSignIn, few(a.askLink), nil},
 		{http.MethodPost, console.EnterPath + ":secret", classSignIn, few(a.followLink), nil},
 		{http.MethodGet, ui.StaticRoot + ":file", classStatic, a.asset, nil},
+		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, a.brandAsset, nil},
 	}
 }
 

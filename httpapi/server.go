@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"domicile/console"
+	"domicile/console/brand"
 	"domicile/console/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
@@ -62,6 +63,7 @@ type server struct {
 	Deps
 	events  *telemetry.EventLog
 	pages   *ui.Pages
+	brands  brand.Finder
 	tracer  trace.Tracer
 	secure  bool                   // browsers reach us over https
 	openAPI func() ([]byte, error) // written when somebody asks for it first
@@ -91,6 +93,7 @@ func New(deps Deps) (http.Handler, error) {
 		Deps:   deps,
 		events: telemetry.NewEventLog(deps.Logger, deps.Events),
 		pages:  ui.New(),
+		brands: brand.Finder{Viewer: deps.Console.Viewer, Region: deps.Brand},
 		tracer: deps.Tracing.Tracer("httpapi"),
 		secure: strings.HasPrefix(deps.Region.URL, "https://"),
 	}

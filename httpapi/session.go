@@ -18,6 +18,7 @@ func (a *server) who(c *gin.Context) (oidc.Who, error) {
 	who, err := a.SignIn.Resolve(c.Request.Context(), a.sessionToken(c.Request))
 	if err == nil {
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(who.Organization.ID))
+		c.Set(keySession, string(who.Organization.ID))
 	}
 	return who, err
 }

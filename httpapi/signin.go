@@ -309,6 +309,7 @@ func (a *server) refuseSignIn(c *gin.Context, err error, request oidc.StartReque
 		}
 		return a.show(c, http.StatusNotFound, a.loginPageTo(c, notice, request.ReturnTo))
 	}
+	about(c, cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug, directory.EmailDomain(request.Email)))
 	said := refusals.OfSignIn(refusal)
 	page := said.Message
 	page.Frame = a.frame(page.Heading)

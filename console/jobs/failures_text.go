@@ -21,7 +21,7 @@ func (t teller) failureLetter(o *state.Organization) mail.Letter {
 	rows := newestFailures(o, untold)
 	letter := mail.Letter{
 		ID: fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures), To: org.RootEmail, Language: t.Language, Name: o.NameAt(org.RootEmail),
-		Subject: t.Text("Directory sync of %s: %d requests failed", org.Name, int(untold)),
+		Organization: org.ID, Subject: t.Text("Directory sync of %s: %d requests failed", org.Name, int(untold)),
 		Text: []string{
 			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.", int(untold)),
 		},

@@ -95,6 +95,9 @@ func (t teller) letters(view *state.View, m *directory.Message) []mail.Letter {
 			ID: fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal), To: address, Language: t.Language, Name: o.NameAt(address),
 			Subject: say(n.subject), Text: []string{say(n.happened), say(n.advice)}, Facts: t.facts(o, m, n), Why: say(t.why(org, owners, address)),
 		}
+		if !slices.Contains(t.operators, address) {
+			letter.Organization = org.ID
+		}
 		lead := n.page
 		switch own := did(o, m, address); {
 		case own && n.own == "":

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -34,6 +35,7 @@ type part struct {
 // parts come in the order in which they need each other.
 var parts = []part{
 	{"settings", settings},
+	{"brand", brand},
 	{"credentials", credentials},
 	{"schemas", schemas},
 	{"people", people},
@@ -103,6 +105,21 @@ func settings(then, now side) []step {
 	return []step{one(changes, now.Record().ID, now.Record().Name, func(now side) command.Payload {
 		return &command.UpdateOrganization{ExpectVersion: now.Record().Version, OrganizationFields: command.OrganizationFields(next(now))}
 	})}
+}
+
+func brand(then, now side) []step {
+	old, present := then.Brand(), now.Brand()
+	change := changes
+	switch {
+	case old.BrandFields == present.BrandFields:
+		return nil
+	case present.Version == 0:
+		change = returns
+	case old.Version == 0:
+		change = goes
+	}
+	name := cmp.Or(old.Name, present.Name, now.Record().Name)
+	return []step{one(change, "brand", name, always(&command.PutBrand{ExpectVersion: present.Version, BrandFields: old.BrandFields}))}
 }
 
 func schemas(then, now side) (steps []step) {

@@ -47,6 +47,7 @@ func newWorld(t *testing.T) *world {
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
 		person("ann", directory.SourceInvited), person("bob", directory.SourceSCIM), person("cat", directory.SourceInvited),
+		&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Logo: "<svg/>"}},
 		&command.PutSchema{URN: "urn:acme:badge", Resource: "User", Document: `{"id":"urn:acme:badge"}`},
 		&command.CreateGroup{ID: "devs", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Devs", DisplayNameKey: "devs", Attributes: "{}"}, Members: []directory.ResourceID{"bob"}},
 		&command.PutTeam{ID: "support", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support"},
@@ -118,6 +119,7 @@ func (w *world) has() (all []string) {
 			add("%s is %s of %s", u.ID, team.Role, team.Name)
 		}
 	}
+	add("brand %v", o.Brand().BrandFields)
 	for s := range o.Schemas() {
 		add("schema %s %s", s.URN, s.Document)
 	}
@@ -166,6 +168,7 @@ func (w *world) ruin() {
 		&command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}},
 		&command.DeleteTeam{ID: "support"}, &command.DeleteUser{ID: "ann"}, &command.DeleteSchema{URN: "urn:acme:badge"},
 		&command.DeleteDomain{Name: "acme.test"}, &command.DeleteConnection{ID: "entra"}, &command.DeleteWebhook{ID: "hook"},
+		&command.PutBrand{ExpectVersion: w.organization().Brand().Version},
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
 		&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Emca", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
 	} {

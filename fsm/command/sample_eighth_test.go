@@ -17,4 +17,5 @@ var eighthLevelSamples = []command.Payload{
 	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8, Turn: 5},
 	&command.PutSigningKey{ID: "key-3", Use: directory.KeyIDTokenRSA, Private: seal.Sealed("k3"), Public: `{"kty":"RSA"}`},
 	&command.PutReferences{References: []directory.Reference{{Kind: directory.OfUser, ID: "user-1", Value: "42"}}, OnlyFirst: true},
+	&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:help@harbour.example", Logo: "\x89PNG"}},
 }

@@ -128,6 +128,7 @@ var table = [...]row{
 	KindReseal:                  {"reseal", wire.SeventhLevel, never, made[Reseal]},
 	KindPutReferences:           {"put_references", wire.EighthLevel, always, made[PutReferences]}, // applications may trust the one before
 	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, made[RotateRefresh]},  // only the ledger judges these tokens
+	KindPutBrand:                {"put_brand", wire.EighthLevel, never, made[PutBrand]},
 }
 
 // Kinds lists every known kind.

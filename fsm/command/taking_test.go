@@ -18,7 +18,7 @@ var keeping = []command.Kind{
 	command.KindAckMessages, command.KindRemindSecret, command.KindPutSetupLink, command.KindRecordRefusals,
 	command.KindOfferAlgorithm, command.KindPinAlgorithm, command.KindPutRole, command.KindDeleteRole, command.KindPutTeam,
 	command.KindSendInvitation,
-	command.KindConfirmPhone,
+	command.KindConfirmPhone, command.KindPutBrand,
 	command.KindRestoreLoss,
 	command.KindCreateKey, command.KindOpenKey, command.KindNoteBackup,
 	command.KindPutWebhook, command.KindDeleteWebhook, command.KindAckWebhook,

@@ -142,6 +142,8 @@ var auditEvents = map[string]string{
 	"application.changed":          "Application changed",
 	"application.deleted":          "Application deleted",
 	"backup.taken":                 "Backup created",
+	"brand.changed":                "Brand changed",
+	"brand.deleted":                "Brand removed",
 	"group.deleted":                "Group deleted",
 	"member.allowed":               "Node allowed to join again",
 	"member.joined":                "Node joined",

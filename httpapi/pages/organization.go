@@ -17,6 +17,7 @@ var OfOrganization = slices.Concat(
 	logPages,
 	settingsPages,
 	attributePages,
+	brandPages,
 	keyPages,
 	webhookPages,
 	movePages,

@@ -27,6 +27,7 @@ type Operations struct {
 	ApplicationOperations   `chapter:"Applications"`
 	RoleOperations          `chapter:"Roles"`
 	OrganizationOperations  `chapter:"Organizations"`
+	BrandOperations         `chapter:"Organizations"`
 	KeyOperations           `chapter:"Keys"`
 	TokenOperations         `chapter:"SCIM tokens"`
 	ClientOperations        `chapter:"SCIM clients"`

@@ -23,7 +23,7 @@ type Backup struct {
 // Recovery says what comes back.
 type Recovery struct {
 	Backup  string   `json:"backup" is:"required length=200 text=name" flag:"from" usage:"name of the backup, or a time, such as 2030-01-31T12:00:00Z: the last backup before it" doc:"Its name, or a time: the last backup before it."`
-	Parts   []string `json:"parts" is:"items=10 enum=settings|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"only this part: settings, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"Only these; none: all."`
+	Parts   []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"Only these; none: all."`
 	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"the id of something that does not come back by itself" doc:"Ids of what comes back only if it is chosen."`
 	Exactly bool     `json:"exactly" flag:"exactly" usage:"also remove what was made by hand since" doc:"Whether what was made by hand since the backup goes."`
 

@@ -15,13 +15,28 @@ type frame struct {
 	Region string // its name
 }
 
+// Picture returns the logo that letters show, in the size that they show it; nil: none. Few mail programs show a drawing, and some heed no
+// styles about size.
+func (f *frame) Picture() *ui.Logo {
+	const high, wide = 40, 220 // pixels at most
+	logo := f.Logo
+	if !f.Own || logo.Width == 0 || logo.Height == 0 {
+		return nil
+	}
+	scale := min(1, high/float64(logo.Height), wide/float64(logo.Width))
+	logo.Width, logo.Height = max(1, int(scale*float64(logo.Width))), max(1, int(scale*float64(logo.Height)))
+	return &logo
+}
+
 // page is the HTML of a letter. Its styles stand where they count, because mail programs read no style sheets; it sets no colours but the
 // button's, so that each mail program can show it in its own, dark ones too.
 //
 //go:embed letter.html
 var page string
 
-var pageTemplate = template.Must(template.New("letter").Funcs(template.FuncMap{"line": line}).Parse(page))
+var pageTemplate = template.Must(template.New("letter").Funcs(template.FuncMap{
+	"line": line, "logo": func() template.URL { return "cid:" + logoID },
+}).Parse(page))
 
 // line is a text as the body has it.
 func line(text string) string { return clean(text, len(text)) }

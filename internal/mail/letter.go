@@ -3,14 +3,12 @@ package mail
 import (
 	"bytes"
 	"fmt"
-	"mime/multipart"
-	"mime/quotedprintable"
 	"net/mail"
-	"net/textproto"
 	"strings"
 	"time"
 	"unicode"
 
+	"domicile/fsm/directory"
 	"domicile/internal/ui"
 )
 
@@ -23,6 +21,8 @@ type Letter struct {
 	To       string       // an address without a name
 	Language *ui.Language // of all the texts
 	Subject  string
+
+	Organization directory.OrganizationID // whose brand it has; empty: the region's
 
 	Name   string   // of the person, as it greets them
 	Text   []string // paragraphs: what happened, and what to do
@@ -41,9 +41,6 @@ type Button struct{ Title, URL string }
 
 // maxSubject bounds a subject, in characters. The longest name of an organization leaves room for a sentence around it.
 const maxSubject = 400
-
-// boundary is between the parts of a message. None of them has it: '=' is followed by two digits there, or by the end of the line.
-const boundary = "=_part"
 
 // compose returns the message in the form of RFC 5322. to is checked by the caller.
 func (l *Letter) compose(from *mail.Address, to string, at time.Time, around *frame) ([]byte, error) {
@@ -68,20 +65,11 @@ func (l *Letter) compose(from *mail.Address, to string, at time.Time, around *fr
 	if err != nil {
 		return nil, err
 	}
-	parts := multipart.NewWriter(&message)
-	if err := parts.SetBoundary(boundary); err != nil {
-		return nil, err
+	html = textPart("text/html", html)
+	if logo := around.Picture(); logo != nil {
+		html = withLogo(html, logo)
 	}
-	for _, part := range []struct{ kind, body string }{{"text/plain", l.plain(around)}, {"text/html", html}} { // the best is last (RFC 2046 §5.1.4)
-		head := textproto.MIMEHeader{}
-		head.Set("Content-Type", part.kind+"; charset=utf-8")
-		head.Set("Content-Transfer-Encoding", "quoted-printable")
-		w, _ := parts.CreatePart(head) // memory does not fail
-		body := quotedprintable.NewWriter(w)
-		_, _ = body.Write([]byte(strings.ReplaceAll(part.body, "\n", "\r\n")))
-		_ = body.Close()
-	}
-	_ = parts.Close()
+	message.WriteString(together(boundary, textPart("text/plain", l.plain(around)), html)) // the best is last (RFC 2046 §5.1.4)
 	return message.Bytes(), nil
 }
 

@@ -36,14 +36,16 @@ func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == N
 type Config struct {
 	Server   string // host:port
 	Security Security
-	From     string           // "Domicile <no-reply@example.com>"; without a name it has the brand's
-	Brand    func() *ui.Brand // of the letters, as it is at the time; nil: ui.Domicile
-	Region   string           // its name, for people; empty: letters name none
-	Username string           // empty: no authentication
+	From     string // "Domicile <no-reply@example.com>"; without a name it has the brand's, and an organization's brand comes first
+	Region   string // its name, for people; empty: letters name none
+	Username string // empty: no authentication
 	Password seal.Secret
 	OAuth    *OAuth         // proves who we are in place of the password; nil: the password does
 	RootCAs  *x509.CertPool // nil: the system's
 	Now      func() time.Time
+
+	// Brand returns that of an organization as it is at the time, and the region's for none; nil: ui.Domicile.
+	Brand func(ctx context.Context, organization string) *ui.Brand
 }
 
 // Connections bounds how many connections a Sender has at one time. Mail servers allow a client few: Microsoft 365, for one, three.
@@ -87,7 +89,7 @@ func New(config Config) (*Sender, error) {
 		return nil, fmt.Errorf("mail sender %q: a plain mail address is wanted", config.From)
 	}
 	if config.Brand == nil {
-		config.Brand = func() *ui.Brand { return ui.Domicile }
+		config.Brand = func(context.Context, string) *ui.Brand { return ui.Domicile }
 	}
 	dialer := net.Dialer{Timeout: dialPatience}
 	return &Sender{config: config, host: host, from: from, slots: make(chan struct{}, Connections), dial: dialer.DialContext}, nil
@@ -106,8 +108,11 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 	case <-ctx.Done():
 		return fmt.Errorf("wait for a connection to the mail server: %w", ctx.Err())
 	}
-	around := &frame{s.config.Brand(), s.config.Region}
+	around := &frame{s.config.Brand(ctx, string(l.Organization)), s.config.Region}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, around.Name), Address: s.from.Address}
+	if around.Own {
+		from.Name = line(around.Name)
+	}
 	message, err := l.compose(from, to, s.config.Now(), around)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)

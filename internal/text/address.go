@@ -144,3 +144,16 @@ func URI(text string) (string, error) {
 	}
 	return address, nil
 }
+
+// Contact reads where people turn to, a web or an e-mail address, as a link has it.
+func Contact(text string) (string, error) {
+	typed := bare(text)
+	if strings.HasPrefix(typed, "mailto:") && !strings.ContainsFunc(typed, IsBlank) { // may have a subject
+		return typed, nil
+	}
+	if !strings.Contains(typed, "@") || strings.Contains(typed, "/") {
+		return URL(typed)
+	}
+	address, err := Kind{Email, addresses}.Read(typed)
+	return "mailto:" + address, err
+}

@@ -31,6 +31,8 @@ var kinds = map[string]Kind{
 	"prose":  {Prose, nil}, // for people to read, in one line or several
 	"exact":  {exact, nil}, // for programs: not a letter is changed
 
+	"color":      {Color, nil},
+	"contact":    {Contact, nil},    // a web or e-mail address to link to
 	"credential": {Credential, nil}, // what a provider issued: a client id, a client secret
 }
 

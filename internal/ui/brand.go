@@ -1,75 +1,106 @@
 package ui
 
 import (
-	"bytes"
-	"encoding/hex"
-	"encoding/xml"
-	"errors"
+	"cmp"
 	"fmt"
-	"image/png"
-	"math"
 	"net/url"
+	"reflect"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
-// Brand is how the product shows itself to the people of a region, on pages and in mails. It is immutable.
+// Brand is how the product shows itself to the people of a region or of one organization, on pages and in mails. It is immutable.
 type Brand struct {
 	Name    string
 	Color   string // of buttons, as "#1f6153"
+	OnColor string // of their text
 	Support string // address of help; empty: none
-	Mark    string // address of the logo; empty: ours
+	Mark    string // address of the logo; empty: ours, or none with Own
+	Icon    string // address of the icon of the browser's tab; empty: ours
 	Sheet   string // address of the style sheet with the colours; empty: ours are in the one of all pages
+
+	Own      bool // name and logo are an organization's
+	Wordmark bool // the logo stands for the name
+	Logo     Logo
 
 	assets assets
 }
 
-// Choices are what an operator chooses about the brand. What is empty is Domicile's.
+// Choices are what an operator chooses about a brand. What is empty is Domicile's for a region, and the region's for an organization.
 type Choices struct {
 	Name    string
 	Color   string // "#1f6153"
 	Support string // https: or mailto:
-	Logo    []byte // SVG or PNG
+	Logo    string // the bytes of an SVG, PNG or JPEG file
 }
 
 // Domicile is the brand of an operator who chooses nothing.
-var Domicile = &Brand{Name: "Domicile", Color: "#1f6153"}
+var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", OnColor: "#ffffff"}
 
-// Bounds of what is chosen.
-const (
-	MaxLogo      = 256 << 10 // bytes
-	maxLogoSide  = 2000      // of a PNG, in pixels
-	maxBrandName = 60        // characters
-)
+// BrandsRoot is where the assets of an organization's brand are expected to be served, below its id.
+const BrandsRoot = StaticRoot + "brands/"
 
-// NewBrand makes a brand of what an operator chose, or says what is wrong with it.
-func NewBrand(c Choices) (*Brand, error) {
-	b := *Domicile
-	b.assets = newAssets()
-	if c.Name != "" {
-		b.Name = c.Name
+const maxBrandName = 60 // characters
+
+// ChoiceError says what is wrong with one of the choices.
+type ChoiceError struct {
+	Field string // as the configuration and the API call it
+	Why   string
+}
+
+// Error implements error.
+func (e *ChoiceError) Error() string { return e.Field + " " + e.Why }
+
+func wrong(field, format string, values ...any) error {
+	return &ChoiceError{field, fmt.Sprintf(format, values...)}
+}
+
+// NewBrand makes the brand of a region, or returns a *ChoiceError.
+func NewBrand(c Choices) (*Brand, error) { return Domicile.with(c, StaticRoot) }
+
+// For returns the brand of one of the region's organizations, by its id and name. Name and logo go together: nobody sees a customer's name
+// beside the operator's logo.
+func (b *Brand) For(id, name string, c Choices) *Brand {
+	own, err := b.with(c, BrandsRoot+url.PathEscape(id)+"/")
+	if err != nil { // an archive may bring anything
+		return b
 	}
-	if utf8.RuneCountInString(b.Name) > maxBrandName || strings.TrimSpace(b.Name) != b.Name || strings.ContainsFunc(b.Name, unicode.IsControl) {
-		return nil, fmt.Errorf("name must be one line of at most %d characters", maxBrandName)
+	if c.Name == "" && c.Logo == "" {
+		return own
+	}
+	own.Own, own.Name, own.Wordmark = true, cmp.Or(c.Name, name), c.Name == ""
+	if c.Logo == "" {
+		dot := `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="` + own.Color + `"/></svg>`
+		own.Mark, own.Logo, own.Icon = "", Logo{}, own.assets.add("icon.svg", []byte(dot))
+	}
+	return own
+}
+
+// with returns the brand with what was chosen. The assets that this adds are below root.
+func (b Brand) with(c Choices, root string) (*Brand, error) {
+	b.assets = newAssets(root)
+	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, unicode.IsControl) {
+		return nil, wrong("name", "must be one line of at most %d characters", maxBrandName)
 	}
 	if u, err := url.Parse(c.Support); c.Support != "" && (err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
-		return nil, errors.New("support_url must be an https or mailto address")
+		return nil, wrong("support_url", "must be an https or mailto address")
 	}
-	b.Support = c.Support
+	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)
 	if c.Color != "" {
-		sheet, err := sheetOf(c.Color)
-		if err != nil {
-			return nil, err
+		chosen, ok := parseColor(c.Color)
+		if !ok {
+			return nil, wrong("color", "%q must be like #1f6153", c.Color)
 		}
-		b.Color, b.Sheet = c.Color, b.assets.add("brand.css", sheet)
+		b.Color, b.OnColor, b.Sheet = c.Color, chosen.text().String(), b.assets.add("brand.css", sheetOf(chosen))
 	}
-	if len(c.Logo) > 0 {
-		name, err := kindOfLogo(c.Logo)
-		if err != nil {
+	if c.Logo != "" {
+		var err error
+		if b.Logo, err = ReadLogo(c.Logo); err != nil {
 			return nil, err
 		}
-		b.Mark = b.assets.add(name, c.Logo)
+		b.Mark = b.assets.add(b.Logo.Name, b.Logo.Body)
+		b.Icon = b.Mark
 	}
 	return &b, nil
 }
@@ -80,96 +111,10 @@ func (b *Brand) Asset(name string) (Asset, bool) {
 	return asset, ok
 }
 
-func kindOfLogo(logo []byte) (name string, err error) {
-	if len(logo) > MaxLogo {
-		return "", fmt.Errorf("logo is larger than %d bytes", MaxLogo)
-	}
-	if image, err := png.DecodeConfig(bytes.NewReader(logo)); err == nil {
-		if image.Width > maxLogoSide || image.Height > maxLogoSide {
-			return "", fmt.Errorf("logo is larger than %d pixels", maxLogoSide)
-		}
-		return "logo.png", nil
-	}
-	for document := xml.NewDecoder(bytes.NewReader(logo)); ; {
-		token, err := document.Token()
-		if err != nil {
-			return "", errors.New("logo is neither SVG nor PNG")
-		}
-		if root, ok := token.(xml.StartElement); ok {
-			if root.Name.Local != "svg" {
-				return "", errors.New("logo is neither SVG nor PNG")
-			}
-			return "logo.svg", nil
-		}
-	}
-}
-
-// color is red, green and blue, from 0 to 1.
-type color [3]float64
-
-var (
-	white, black = color{1, 1, 1}, color{}
-	lightGround  = color{0.96, 0.96, 0.95} // the darkest that text is on, in light mode
-	darkGround   = color{0.10, 0.12, 0.12} // the lightest, in dark mode
-)
-
-const (
-	readable = 4.5 // contrast of text (WCAG 2.2, 1.4.3)
-	pleasant = 6   // that we aim at where we choose
-)
-
-// sheetOf returns the style sheet of a colour. In dark mode it is as much lighter as it has to be.
-func sheetOf(text string) ([]byte, error) {
-	raw, err := hex.DecodeString(strings.TrimPrefix(text, "#"))
-	if err != nil || len(raw) != 3 || text[0] != '#' {
-		return nil, fmt.Errorf("color %q must be like #1f6153", text)
-	}
-	light := color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}
-	if c := contrast(light, lightGround); c < readable {
-		return nil, fmt.Errorf("color %s is too light to be read: its contrast with the page is %.1f, and has to be %.1f", text, c, readable)
-	}
-	dark := light
-	for share := 0.0; contrast(dark, darkGround) < pleasant; share += 0.05 {
-		dark = light.mix(white, share)
-	}
-	var sheet bytes.Buffer
-	write := func(accent, deeper, ground, on color) {
-		fmt.Fprintf(&sheet, ":root { --accent: %s; --accent-deep: %s; --accent-wash: %s; --glow: %s; --on-accent: %s; }\n",
-			accent, accent.mix(deeper, 0.25), ground.mix(accent, 0.1), ground.mix(accent, 0.1), on)
-	}
-	write(light, black, white, white)
-	sheet.WriteString("@media (prefers-color-scheme: dark) {\n")
-	write(dark, white, darkGround, black)
-	sheet.WriteString("}\n")
-	return sheet.Bytes(), nil
-}
-
-// String returns the colour as CSS has it.
-func (c color) String() string {
-	return fmt.Sprintf("#%02x%02x%02x", int(math.Round(c[0]*255)), int(math.Round(c[1]*255)), int(math.Round(c[2]*255)))
-}
-
-// mix returns the colour with a share of another one.
-func (c color) mix(other color, share float64) color {
-	for i := range c {
-		c[i] += (other[i] - c[i]) * share
-	}
-	return c
-}
-
-// contrast is that of WCAG 2.2, from 1 to 21.
-func contrast(a, b color) float64 {
-	x, y := a.luminance(), b.luminance()
-	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
-}
-
-func (c color) luminance() float64 {
-	for i, v := range c {
-		if v <= 0.04045 {
-			c[i] = v / 12.92
-		} else {
-			c[i] = math.Pow((v+0.055)/1.055, 2.4)
-		}
-	}
-	return 0.2126*c[0] + 0.7152*c[1] + 0.0722*c[2]
+// Branded returns a copy of a page that shows a brand. Every page has a Frame.
+func Branded(page Page, b *Brand) Page {
+	branded := reflect.New(reflect.TypeOf(page)).Elem()
+	branded.Set(reflect.ValueOf(page))
+	branded.FieldByName("Frame").Addr().Interface().(*Frame).Brand = b
+	return branded.Interface().(Page)
 }

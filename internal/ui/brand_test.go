@@ -2,21 +2,9 @@ package ui
 
 import (
 	"bytes"
-	"image"
-	"image/png"
-	"regexp"
 	"strings"
 	"testing"
 )
-
-func picture(t *testing.T, side int) []byte {
-	t.Helper()
-	var file bytes.Buffer
-	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, side, 1))); err != nil {
-		t.Fatal(err)
-	}
-	return file.Bytes()
-}
 
 func TestNewBrand_refuses(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -27,13 +15,9 @@ func TestNewBrand_refuses(t *testing.T) {
 		"name of two":     {Choices{Name: "Acme\r\nBcc: x@y.example"}, "name must"},
 		"colour by name":  {Choices{Color: "red"}, "color"},
 		"colour and more": {Choices{Color: "#1f6153;}"}, "color"},
-		"pale colour":     {Choices{Color: "#ffcc00"}, "too light"},
 		"script":          {Choices{Support: "javascript:alert(1)"}, "support_url"},
 		"plain http":      {Choices{Support: "http://help.example"}, "support_url"},
-		"GIF":             {Choices{Logo: []byte("GIF89a")}, "neither SVG nor PNG"},
-		"HTML":            {Choices{Logo: []byte("<html><svg></svg></html>")}, "neither SVG nor PNG"},
-		"heavy logo":      {Choices{Logo: make([]byte, MaxLogo+1)}, "bytes"},
-		"wide logo":       {Choices{Logo: picture(t, maxLogoSide+1)}, "pixels"},
+		"GIF":             {Choices{Logo: "GIF89a"}, "logo is not"},
 	} {
 		if _, err := NewBrand(c.Choices); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
@@ -41,9 +25,9 @@ func TestNewBrand_refuses(t *testing.T) {
 	}
 }
 
-// Pages show what was chosen, as assets of ours; each colour can be read in light and dark mode.
+// Pages show what was chosen, as assets of ours.
 func TestNewBrand_isShown(t *testing.T) {
-	for _, logo := range [][]byte{picture(t, 8), []byte(`<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`)} {
+	for _, logo := range []string{picture(t, 8), `<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`} {
 		b, err := NewBrand(Choices{Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo})
 		if err != nil {
 			t.Fatal(err)
@@ -65,17 +49,29 @@ func TestNewBrand_isShown(t *testing.T) {
 	}
 }
 
-func TestSheet_isReadable(t *testing.T) {
-	accent := regexp.MustCompile(`--accent: (#[0-9a-f]{6})`)
-	for _, chosen := range []string{"#000000", "#1f6153", "#0000ff", "#b00020", "#767000", "#7A1FA2"} {
-		sheet, err := sheetOf(chosen)
-		if err != nil {
-			t.Errorf("%s: %v", chosen, err)
-			continue
+// An organization has the region's colour and help unless it has its own, and never half of the region's name and logo.
+func TestBrand_For(t *testing.T) {
+	region, err := NewBrand(Choices{Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: picture(t, 8)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		Choices
+		has, not []string
+	}{
+		"colour":  {Choices{Color: "#ffcc00"}, []string{"<span>Harbour", region.Mark, "/static/brands/1/brand."}, []string{region.Sheet}},
+		"name":    {Choices{Name: "Dock"}, []string{"<span>Dock", region.Sheet, region.Support}, []string{"Harbour", region.Mark, `class="mark`}},
+		"logo":    {Choices{Logo: picture(t, 9)}, []string{`alt="Acme"`, "· Acme</title>"}, []string{"Harbour", region.Mark, "<span>Acme"}},
+		"damaged": {Choices{Name: "Dock", Color: "red;}"}, []string{"<span>Harbour"}, []string{"/brands/"}},
+	} {
+		var shown strings.Builder
+		if err := New().Render(&shown, New().Languages()[0], Branded(Message{}, region.For("1", "Acme", c.Choices))); err != nil {
+			t.Fatal(err)
 		}
-		found := accent.FindAllStringSubmatch(string(sheet), -1)
-		if len(found) != 2 || found[0][1] != strings.ToLower(chosen) {
-			t.Errorf("%s becomes\n%s", chosen, sheet)
+		for i, part := range append(c.has, c.not...) {
+			if strings.Contains(shown.String(), part) != (i < len(c.has)) {
+				t.Errorf("%s: about %s in\n%s", name, part, shown.String())
+			}
 		}
 	}
 }

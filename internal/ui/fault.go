@@ -82,7 +82,7 @@ func (f *Form) fill(typed url.Values) {
 			continue
 		}
 		i := taken[c.name]
-		if taken[c.name]++; i >= len(values) || c.kind == "hidden" || c.kind == "password" {
+		if taken[c.name]++; i >= len(values) || c.kind == "hidden" || c.kind == "password" || c.kind == "file" {
 			continue
 		}
 		switch c.kind {

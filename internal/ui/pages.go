@@ -58,18 +58,19 @@ type Pages struct {
 
 // assets are files that browsers get.
 type assets struct {
+	root   string            // of their addresses
 	byName map[string]Asset  // by hashed name
 	urls   map[string]string // by plain name
 }
 
-func newAssets() assets { return assets{map[string]Asset{}, map[string]string{}} }
+func newAssets(root string) assets { return assets{root, map[string]Asset{}, map[string]string{}} }
 
 // New returns the pages of the embedded files. They are part of the binary, so a fault in them is a fault of the build: it panics.
 var New = sync.OnceValue(readPages)
 
 func readPages() *Pages {
 	p := &Pages{
-		languages: readLanguages(), byFile: map[*Language]func() map[string]*template.Template{}, assets: newAssets(),
+		languages: readLanguages(), byFile: map[*Language]func() map[string]*template.Template{}, assets: newAssets(StaticRoot),
 	}
 	p.readAssets()
 	var tags []language.Tag
@@ -119,7 +120,7 @@ func (a *assets) add(name string, body []byte) string {
 	sum, extension := sha256.Sum256(body), path.Ext(name)
 	hashed := strings.TrimSuffix(name, extension) + "." + hex.EncodeToString(sum[:6]) + extension
 	a.byName[hashed] = Asset{ContentType: mime.TypeByExtension(extension), Body: body}
-	a.urls[name] = StaticRoot + hashed
+	a.urls[name] = a.root + hashed
 	return a.urls[name]
 }
 

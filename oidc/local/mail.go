@@ -19,7 +19,7 @@ func (s *Service) codeLetter(who *signer, c *challenge, l *ui.Language) mail.Let
 		why = l.Text("You received this mail because somebody started to sign in with your passkey or recovery code. If this wasn’t you, tell an owner of %s at once.", name)
 	}
 	return mail.Letter{
-		ID: "signin-code." + seal.NewID(), To: who.email, Language: l, Name: who.name,
+		ID: "signin-code." + seal.NewID(), To: who.email, Organization: who.organization.ID, Language: l, Name: who.name,
 		Subject: l.Text("%s is your code for %s", code, name),
 		Text:    []string{l.Text("Enter this code to sign in to %s:", name)},
 		Code:    code,
@@ -38,7 +38,7 @@ func (c *challenge) spaced() string { return c.Code[:mailedDigits/2] + " " + c.C
 // addressLetter is the mail with the code that confirms an address for the root user.
 func (s *Service) addressLetter(org *directory.Organization, c *challenge, l *ui.Language) mail.Letter {
 	return mail.Letter{
-		ID: "root-address." + seal.NewID(), To: c.Email, Language: l,
+		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
 		Subject: l.Text("%s is your code to confirm your address for %s", c.spaced(), org.Name),
 		Text:    []string{l.Text("Enter this code to use this address for the root account of %s:", org.Name)},
 		Code:    c.spaced(),
@@ -51,7 +51,7 @@ func (s *Service) addressLetter(org *directory.Organization, c *challenge, l *ui
 func (s *Service) movedLetter(org *directory.Organization, move directory.RootMove, link string) mail.Letter {
 	l := s.deps.Language
 	return mail.Letter{
-		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Language: l,
+		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
 		Subject: l.Text("The address of the root account of %s was changed", org.Name),
 		Text: []string{
 			l.Text("Somebody who was signed in to the root account of %s changed its address: %s", org.Name, org.RootEmail),
@@ -68,7 +68,7 @@ func (s *Service) movedLetter(org *directory.Organization, move directory.RootMo
 func (s *Service) setupLetter(who *signer, link string) mail.Letter {
 	l, name := s.deps.Language, who.organization.Name
 	letter := mail.Letter{
-		ID: "signin-setup." + seal.NewID(), To: who.email, Language: l, Name: who.name,
+		ID: "signin-setup." + seal.NewID(), To: who.email, Organization: who.organization.ID, Language: l, Name: who.name,
 		Subject: l.Text("Set up your sign-in to %s", name),
 		Button:  mail.Button{Title: l.Text("Set up your sign-in"), URL: link},
 		After:   []string{l.Text("This link is only for you. It works once, within 24 hours.")},
@@ -95,7 +95,7 @@ func (s *Service) setupLetter(who *signer, link string) mail.Letter {
 func (s *Service) joinLetter(who *signer) mail.Letter {
 	l := s.deps.Language
 	letter := mail.Letter{
-		ID: "invitation." + seal.NewID(), To: who.email, Language: l, Name: who.name,
+		ID: "invitation." + seal.NewID(), To: who.email, Organization: who.organization.ID, Language: l, Name: who.name,
 		Button: mail.Button{Title: l.Text("Sign in with your work account"), URL: s.deps.Region.LoginURL + "/" + who.organization.Slug},
 	}
 	who.invite(&letter)

@@ -38,6 +38,15 @@ type link struct {
 // hash is what the ledger knows of the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
+// OrganizationOf returns whose a mailed link is, by its token, also where it works no more; empty: it is none of ours.
+func (s *Service) OrganizationOf(token string) directory.OrganizationID {
+	var l link // a takeBackLink names it in the same way
+	if s.unseal(setupName, token, maxLink, &l) != nil && s.unseal(takeBackName, token, maxLink, &l) != nil {
+		return ""
+	}
+	return l.Organization
+}
+
 // ErrTooManyMails is five set-up mails to one address in a quarter of an hour.
 var ErrTooManyMails error = &directory.Error{
 	Kind: directory.KindTooLarge, Field: "email", Detail: "this address got many mails just now; wait a quarter of an hour", RetryAfter: 15 * time.Minute,

@@ -15,7 +15,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newTokenCommand(),
 		newKeyCommand(), newSetupLinkCommand(), newConsoleCommand(),
 		newScimClientCommand(),
-		newSchemaCommand(),
+		newSchemaCommand(), newBrandCommand(),
 		newUserCommand(),
 		newSyncLogCommand(),
 		newConnectionRequestCommand(), newDirectorySyncCommand(),

@@ -35,7 +35,7 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 	if err != nil {
 		return nil, nil, err
 	}
-	sender, err := newSender(cfg, k)
+	sender, err := newSender(cfg, k, node)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
 	"domicile/cmd/domicile/node/services"
+	"domicile/console/brand"
 	"domicile/console/jobs"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -21,7 +22,7 @@ import (
 )
 
 // newSender returns the way to the mail server, nil where the configuration names none.
-func newSender(cfg config.Config, k keys) (*mail.Sender, error) {
+func newSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender, error) {
 	if cfg.Mail.SMTP == "" {
 		return nil, nil
 	}
@@ -31,7 +32,8 @@ func newSender(cfg config.Config, k keys) (*mail.Sender, error) {
 		return nil, err
 	}
 	return mail.New(mail.Config{
-		Server: cfg.Mail.SMTP, Security: mail.Security(cfg.Mail.TLS), From: cfg.Mail.From, Region: region.Name, Brand: k.live.brand.Load,
+		Server: cfg.Mail.SMTP, Security: mail.Security(cfg.Mail.TLS), From: cfg.Mail.From, Region: region.Name,
+		Brand:    brand.Finder{Viewer: node, Region: k.live.brand.Load}.Of,
 		Username: cfg.Mail.Username, Password: k.mailPassword, OAuth: oauth, Now: time.Now,
 	})
 }
@@ -57,7 +59,7 @@ func languageOf(cfg config.Config) *ui.Language { return ui.New().LanguageFor(cf
 
 // newScheduler makes the scheduler of the leader's jobs over a node and its services; it has to run.
 func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services) (*jobs.Scheduler, error) {
-	sender, err := newSender(cfg, k)
+	sender, err := newSender(cfg, k, node)
 	if err != nil {
 		return nil, err
 	}

@@ -143,9 +143,11 @@ func (l *live) loadBrand(cfg config.Config) error {
 			return fmt.Errorf("load the logo: %w", err)
 		}
 		defer file.Close()
-		if choices.Logo, err = io.ReadAll(io.LimitReader(file, ui.MaxLogo+1)); err != nil {
+		logo, err := io.ReadAll(io.LimitReader(file, ui.MaxLogo+1))
+		if err != nil {
 			return fmt.Errorf("load the logo: %w", err)
 		}
+		choices.Logo = string(logo)
 	}
 	brand, err := ui.NewBrand(choices)
 	if err != nil {

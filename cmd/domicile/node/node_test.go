@@ -426,7 +426,7 @@ func TestReload(t *testing.T) {
 	}
 	write(t, p.path("logo.svg"), []byte("broken"))
 	n.reload(p.config())
-	if got := lastReport(t, log); !strings.Contains(got.Error, "neither SVG nor PNG") || n.keys.live.brand.Load() != brand {
+	if got := lastReport(t, log); !strings.Contains(got.Error, "not a PNG, JPEG or SVG") || n.keys.live.brand.Load() != brand {
 		t.Errorf("with a broken logo: %+v", got)
 	}
 	write(t, p.path("logo.svg"), []byte(logo))

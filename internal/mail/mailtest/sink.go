@@ -1,6 +1,7 @@
 package mailtest
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"html/template"
@@ -101,7 +102,7 @@ func (s *Sink) Handler() http.Handler {
 			http.NotFound(w, r)
 			return
 		}
-		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:")
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		_, _ = io.WriteString(w, strings.Replace(letters[i].HTML, "<head>", `<head><base target="_top">`, 1))
 	})
@@ -224,7 +225,11 @@ func read(message *mail.Message) (text, html string, err error) {
 		body, err := io.ReadAll(quotedprintable.NewReader(message.Body))
 		return strings.ReplaceAll(string(body), "\r\n", "\n"), "", err
 	}
-	parts := multipart.NewReader(message.Body, parameters["boundary"])
+	return readParts(multipart.NewReader(message.Body, parameters["boundary"]))
+}
+
+// readParts puts pictures into the HTML that shows them, as data URLs.
+func readParts(parts *multipart.Reader) (text, html string, err error) {
 	for {
 		part, err := parts.NextPart() // decodes quoted-printable
 		if errors.Is(err, io.EOF) {
@@ -238,10 +243,18 @@ func read(message *mail.Message) (text, html string, err error) {
 			return "", "", err
 		}
 		said := strings.ReplaceAll(string(body), "\r\n", "\n")
-		if strings.HasPrefix(part.Header.Get("Content-Type"), "text/html") {
+		switch kind, parameters, _ := mime.ParseMediaType(part.Header.Get("Content-Type")); kind {
+		case "multipart/related":
+			if _, html, err = readParts(multipart.NewReader(bytes.NewReader(body), parameters["boundary"])); err != nil {
+				return "", "", err
+			}
+		case "text/html":
 			html = said
-		} else {
+		case "text/plain":
 			text = said
+		default:
+			id := strings.Trim(part.Header.Get("Content-ID"), "<>")
+			html = strings.ReplaceAll(html, "cid:"+id, "data:"+kind+";base64,"+strings.ReplaceAll(said, "\n", ""))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/mail"
+	"domicile/internal/text"
 	"domicile/internal/textfile"
 	"domicile/internal/ui"
 )
@@ -161,14 +163,15 @@ type MailOAuth struct {
 // Brand is how the product shows itself to people. The same on every node.
 type Brand struct {
 	Name       string `yaml:"name"`        // Empty: Domicile
-	Logo       string `yaml:"logo"`        // path of an SVG or PNG file, at most 256 KiB. Empty: Domicile's
-	Color      string `yaml:"color"`       // of buttons and links, like "#1f6153"; dark enough to be read. Empty: Domicile's
+	Logo       string `yaml:"logo"`        // path of an SVG, PNG or JPEG file, at most 256 KiB. Empty: Domicile's
+	Color      string `yaml:"color"`       // of buttons and links, like "#1f6153". Empty: Domicile's
 	SupportURL string `yaml:"support_url"` // where people get help, https: or mailto:. Empty: no link
 }
 
 // Choices returns what the file says, without the logo.
 func (b *Brand) Choices() ui.Choices {
-	return ui.Choices{Name: b.Name, Color: b.Color, Support: b.SupportURL}
+	color, _ := text.Color(b.Color) // of what is none, ui.NewBrand says so
+	return ui.Choices{Name: b.Name, Color: cmp.Or(color, b.Color), Support: b.SupportURL}
 }
 
 // Phone is the region's way to people's telephones, by a service of the operator's that takes a POST for each code. The same on every

@@ -92,7 +92,7 @@ func TestLoad_faultsAreNamed(t *testing.T) {
 		"balancer unknown":     {"proxy_protocol: true\n", "without trusted_proxies"},
 		"header with a colon":  {"client_header: \"X-Real-IP:\"\n", "client_header"},
 		"language unknown":     {"mail: {smtp: \"m:25\", from: a@example.com, language: tlh}\n", "mail.language"},
-		"pale brand":           {"brand: {color: \"#ffcc00\"}\n", "brand.color #ffcc00 is too light"},
+		"half a colour":        {"brand: {color: \"#ffcc0\"}\n", "must be like #1f6153"},
 		"support by script":    {"brand: {support_url: \"javascript:x\"}\n", "brand.support_url"},
 		"codes in clear":       {"phone: {webhook: \"http://sms.example.com\", secret_file: s}\n", "phone.webhook must be an https URL"},
 		"codes unsigned":       {"phone: {webhook: \"https://sms.example.com\"}\n", "phone.secret_file is required"},

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"encoding/base64"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/api"
+	"domicile/internal/ui"
+)
+
+func newBrandCommand() *cobra.Command {
+	t, do := new(target), api.Do
+	n := noun[api.Brand]{target: t, first: "name, logo", more: logoRow}
+	return group("brand", "An organization's name, logo and color on its pages and mails", t,
+		show(n, "get", do.GetBrand, "Show an organization's brand"),
+		newBrandSetCommand(n),
+		say(t, "delete", do.DeleteBrand, "Delete an organization's brand, with its logo", "Organization %s has the region's brand."))
+}
+
+// logoRow says what the logo is; --json has the file.
+func logoRow(b *api.Brand) [][]string {
+	format, encoded, ok := strings.Cut(strings.TrimPrefix(b.Logo, "data:"), ";base64,")
+	if !ok {
+		return [][]string{{"logo", "-"}}
+	}
+	said := fmt.Sprintf("%s, %d bytes", format, base64.RawStdEncoding.DecodedLen(len(strings.TrimRight(encoded, "="))))
+	if format == "image/svg+xml" {
+		said += "; not in mails, which need PNG or JPEG"
+	}
+	return [][]string{{"logo", said}}
+}
+
+func newBrandSetCommand(n noun[api.Brand]) *cobra.Command {
+	o := api.Do.UpdateBrand.Row
+	cmd := &cobra.Command{
+		Use: use("set", o), Short: `Change an organization's brand; what no flag names stays, and "" removes`, Args: Arguments(cobra.ExactArgs(1)),
+		Example: `domicile brand set acme --name "Harbour Cloud" --logo harbour.png --color 7a1fa2`,
+	}
+	fields := fieldsOf(cmd, o.In)
+	logo := cmd.Flags().String("logo", "", "PNG, JPEG or SVG `file` of up to 256 KiB; - for standard input")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		body, err := fields.body(cmd)
+		if err == nil && cmd.Flags().Changed("logo") {
+			body["logo"], err = readLogo(*logo, cmd.InOrStdin())
+		}
+		switch {
+		case err != nil:
+			return err
+		case len(body) == 0:
+			return Usagef("say what to change; see %s --help", cmd.CommandPath())
+		}
+		return n.show(cmd, o, args, body)
+	}
+	return cmd
+}
+
+// readLogo returns a file as the API takes it; of one that is too large, enough for the region to say so.
+func readLogo(path string, stdin io.Reader) (string, error) {
+	switch {
+	case path == "":
+		return "", nil
+	case strings.Contains(path, "://"):
+		return "", Usagef("--logo must be a file: download it first")
+	}
+	file, err := openOr(path, stdin)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, ui.MaxLogo+1))
+	if err == nil && len(content) == 0 {
+		err = fmt.Errorf("the logo %s is empty", path)
+	}
+	return base64.StdEncoding.EncodeToString(content), err
+}

@@ -1,0 +1,66 @@
+package brand
+
+import (
+	"cmp"
+	"context"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/ui"
+)
+
+// Finder finds brands as this node knows them. Where it knows nothing, a page or a mail has the region's: none fails for its looks.
+type Finder struct {
+	Viewer state.Viewer
+	Region func() *ui.Brand // as it is at the time
+}
+
+// Owner returns the organization with an id, a slug, a connection or a domain, if it has a brand.
+func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization, bool) {
+	if o := f.branded(ctx, state.Local(), name); o != nil {
+		return o.Record(), true
+	}
+	return nil, false
+}
+
+// Of returns the brand of an organization, by any name that Owner takes, or else the region's.
+func (f Finder) Of(ctx context.Context, name string) *ui.Brand {
+	return f.of(f.branded(ctx, state.Local(), name))
+}
+
+// Asset finds a file of an organization's brand. The page that names it may come from a node that is ahead of this one.
+func (f Finder) Asset(ctx context.Context, id, file string) (ui.Asset, bool) {
+	if asset, ok := f.Of(ctx, id).Asset(file); ok {
+		return asset, true
+	}
+	return f.of(f.branded(ctx, state.Confirmed(), id)).Asset(file)
+}
+
+func (f Finder) of(o *state.Organization) *ui.Brand {
+	if o == nil {
+		return f.Region()
+	}
+	return f.Region().For(string(o.Record().ID), o.Record().Name, ui.Choices(o.Brand().BrandFields))
+}
+
+// branded returns nil where there is no such organization, or it has no brand.
+func (f Finder) branded(ctx context.Context, fresh state.Freshness, name string) *state.Organization {
+	if name == "" {
+		return nil
+	}
+	view, err := f.Viewer.View(ctx, fresh)
+	if err != nil {
+		return nil
+	}
+	id := directory.OrganizationID(name)
+	if connection, ok := view.Connection(directory.ConnectionID(name)); ok {
+		id = connection.Organization
+	}
+	byID, _ := view.Organization(id)
+	bySlug, _ := view.OrganizationBySlug(name)
+	byDomain, _ := view.OrganizationByDomain(name)
+	if o := cmp.Or(byID, bySlug, byDomain); o != nil && o.Brand().Version != 0 {
+		return o
+	}
+	return nil
+}

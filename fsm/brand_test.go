@@ -1,0 +1,42 @@
+package fsm_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+)
+
+// A brand is written over the version that was read, stays within its bounds, and is in archives but not in copies for tests.
+func TestBrand(t *testing.T) {
+	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
+	ledger.Must("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
+	chosen := directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:it@harbour.example", Logo: "\x89PNG"}
+	version := ledger.Must("acme", &command.PutBrand{BrandFields: chosen}).Version
+	for want, p := range map[directory.Kind]*command.PutBrand{
+		directory.KindStale:    {BrandFields: directory.BrandFields{Name: "Other"}},
+		directory.KindTooLarge: {ExpectVersion: version, BrandFields: directory.BrandFields{Logo: strings.Repeat("x", 256<<10+1)}},
+	} {
+		if result, _ := ledger.Propose(t.Context(), command.Command{Organization: "acme", Payload: p}); directory.KindOf(result.Err()) != want {
+			t.Errorf("%v, want %v", result.Err(), want)
+		}
+	}
+	if again := ledger.Must("acme", &command.PutBrand{ExpectVersion: version, BrandFields: chosen}); again.Changed || again.Version != version {
+		t.Errorf("the same again: %+v", again)
+	}
+	view := ledger.FSM.View()
+	o, _ := view.Organization("acme")
+	for scope, want := range map[state.Scope]directory.BrandFields{state.WithRecords: chosen, 0: {}} {
+		var archive bytes.Buffer
+		if err := view.Archive(&archive, o, scope); err != nil {
+			t.Fatal(err)
+		}
+		if arrived, err := state.ReadArchive(&archive, "acme", command.MaxLevel); err != nil || arrived.Brand().BrandFields != want {
+			t.Errorf("scope %d: %v", scope, err)
+		}
+	}
+}

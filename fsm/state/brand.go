@@ -1,0 +1,21 @@
+package state
+
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/record"
+)
+
+// Brands has one record of an organization, or none.
+var Brands = declare(table[*directory.Brand]{
+	frame: frameBrand, fields: record.Brand,
+	order:   func(_, _ *directory.Brand) bool { return false },
+	version: func(b *directory.Brand) uint64 { return b.Version },
+})
+
+// Brand returns the organization's brand, which is the zero value where it has none.
+func (o *Organization) Brand() *directory.Brand {
+	if brand, ok := Brands.first(o); ok {
+		return brand
+	}
+	return new(directory.Brand)
+}

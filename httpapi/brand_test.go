@@ -1,0 +1,186 @@
+package httpapi_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+const (
+	brandName = "Harbour <Cloud>"
+	brandLogo = `<svg xmlns="http://www.w3.org/2000/svg"><circle r="1"/></svg>`
+)
+
+func (x *tenant) brand() {
+	x.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
+}
+
+// wantBrand checks whether a page has the brand of tenant.brand, or nothing of it.
+func wantBrand(t *testing.T, what string, page reply, want bool) {
+	t.Helper()
+	for _, part := range []string{"Harbour &lt;Cloud&gt;", "/logo.", "/brand."} {
+		if !strings.Contains(page.body, "<main") || strings.Contains(page.body, part) != want {
+			t.Fatalf("%s (%d): has %q is not %t\n%s", what, page.status, part, want, page.body)
+		}
+	}
+}
+
+var brandAssets = regexp.MustCompile(`/static/brands/[^"]+`)
+
+func TestBrand_signInByProvider(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, true)
+	acme, other := w.tenant("acme", "acme.example"), w.tenant("other", "other.example")
+	acme.both("ann", "ann@acme.example")
+	acme.person("stranger", "stranger@acme.example", nil)
+	other.both("bob", "bob@other.example")
+	b := w.browser()
+	plain := w.get(b, "/login/acme")
+	acme.brand()
+	page := w.get(b, "/login/acme")
+	wantBrand(t, "its link", page, true)
+	if got, want := page.header.Get("Content-Security-Policy"), plain.header.Get("Content-Security-Policy"); got != want {
+		t.Errorf("the policy is %s, and was %s", got, want)
+	}
+	for _, address := range brandAssets.FindAllString(page.body, -1) {
+		got := w.get(b, address)
+		if got.status != http.StatusOK || !strings.Contains(got.header.Get("Cache-Control"), "immutable") ||
+			strings.HasSuffix(address, ".svg") && (got.body != brandLogo || !strings.HasSuffix(got.header.Get("Content-Security-Policy"), "; sandbox")) {
+			t.Errorf("%s: %d %v\n%s", address, got.status, got.header, got.body)
+		}
+		if got := w.get(b, strings.Replace(address, string(acme.id), string(other.id), 1)); got.status != http.StatusNotFound {
+			t.Errorf("%s of another organization: %d", address, got.status)
+		}
+	}
+	wantBrand(t, "a refusal", w.signIn(b, "stranger@acme.example"), true)
+
+	b = w.browser()
+	w.signIn(b, "ann@acme.example")
+	for path, want := range map[string]bool{"/": true, "/account": true, "/logout": true, "/login": false, "/login/other": false, "/login/local": false} {
+		wantBrand(t, path, w.get(b, path), want)
+	}
+	w.do(b, http.MethodPost, "/logout", url.Values{})
+	for _, path := range []string{"/logout", "/logout/done"} {
+		page = w.get(b, path)
+		if wantBrand(t, "signed out", page, true); !strings.Contains(page.body, `href="/login/acme"`) {
+			t.Errorf("%s does not lead to the organization's link:\n%s", path, page.body)
+		}
+	}
+	w.signIn(b, "bob@other.example")
+	wantBrand(t, "another's home", w.get(b, "/"), false)
+	w.do(b, http.MethodPost, "/logout", url.Values{})
+	wantBrand(t, "another signed out", w.get(b, "/logout"), false)
+}
+
+func TestBrand_signInWithoutProvider(t *testing.T) {
+	t.Parallel()
+	p := newParlour(t)
+	p.brand()
+	b, link := p.browser(), p.link(guestAddress)
+	for path, want := range map[string]bool{
+		link: true, "/login/local?organization=acme": true, "/login/emergency?organization=acme": true,
+		"/login/local": false, "/login/acme": false, "/login/setup/none": false,
+	} {
+		wantBrand(t, path, p.open(b, path), want)
+	}
+	refused := p.post(b, "/login/local/passkey", url.Values{"response": {"{}"}, "organization": {"acme"}})
+	if wantBrand(t, "a refused passkey", refused, true); !strings.Contains(refused.body, `href="/login/local?organization=acme"`) {
+		t.Errorf("the next try has no brand:\n%s", refused.body)
+	}
+	p.post(b, link+"/mail", nil)
+	wantBrand(t, "the code of an invitation", p.open(b, "/login/local/code"), true)
+	if letters := p.take(); len(letters) != 1 || letters[0].Organization != p.id {
+		t.Errorf("letters %+v", letters)
+	}
+	for _, c := range []struct{ email, organization string }{{guestAddress, "acme"}, {guestAddress, ""}, {"nobody@contractor.org", "acme"}} {
+		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}}) // pages do not tell who is invited where
+		wantBrand(t, fmt.Sprint("the code for ", c), p.open(b, "/login/local/code"), c.organization != "")
+		wantBrand(t, fmt.Sprint("a wrong code for ", c), p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
+	}
+	p.take()
+	p.link(guestAddress)
+	wantBrand(t, "a link that was replaced", p.open(b, link), true)
+}
+
+func TestBrand_api(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	e := o.estate("acme")
+	path, logo := e.path+"/brand", base64.StdEncoding.EncodeToString([]byte(brandLogo))
+	patch := func(body string) ask { return ask{method: "PATCH", path: path, body: body} }
+	var together sync.WaitGroup
+	for _, body := range []string{`{"name":" Harbour "}`, `{"color":"FC0"}`, `{"support_url":"it@harbour.example"}`, `{"logo":"data:image/png;base64,` + logo + `"}`} {
+		together.Go(func() { o.do(patch(body)) })
+	}
+	together.Wait()
+	want := api.BrandFields{Name: "Harbour", Color: "#ffcc00", Support: "mailto:it@harbour.example", Logo: "data:image/svg+xml;base64," + logo}
+	for body, field := range map[string]string{
+		`{"name":"` + strings.Repeat("x", 61) + `"}`: "name", `{"name":"a\r\nb"}`: "name", `{"color":"#12"}`: "color",
+		`{"support_url":"http://harbour.example"}`: "support_url", `{"logo":"https://harbour.example/logo.png"}`: "logo", `{"logo":"R0lGODlh"}`: "logo",
+		`{"logo":"` + strings.Repeat("A", 400_000) + `"}`: "logo",
+	} {
+		o.refused(patch(body), http.StatusBadRequest, field)
+	}
+	var got api.Brand
+	if err := json.Unmarshal([]byte(o.do(ask{method: "GET", path: path, session: e.owner}).body), &got); err != nil || got.BrandFields != want {
+		t.Errorf("the owner reads %+v: %v", got, err)
+	}
+	o.must(http.StatusOK, patch(`{"logo":"`+logo+`"}`)) // no change
+	for range 2 {
+		o.must(http.StatusNoContent, ask{method: "DELETE", path: path})
+	}
+	audit := o.do(ask{method: "GET", path: e.path + "/audit"}).body
+	if strings.Count(audit, "brand.changed") != 4 || strings.Count(audit, "brand.deleted") != 1 || strings.Count(audit, "sha256:") != 2 || strings.Count(audit, "#ffcc00") != 2 {
+		t.Errorf("the audit log has %s", audit)
+	}
+}
+
+func TestBrand_console(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	e := o.estate("acme")
+	const page = "/console/acme/brand"
+	save := func(file string, typed ...string) reply {
+		var body bytes.Buffer
+		parts, form := multipart.NewWriter(&body), with(untouched(t, o.do(ask{method: "GET", path: page}), "save"), typed...)
+		form.Del("logo")
+		for name := range form {
+			_ = parts.WriteField(name, form.Get(name))
+		}
+		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1))) // without a file, browsers send one without a name
+		_, _ = to.Write([]byte(file))
+		_ = parts.Close()
+		return o.do(ask{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
+	}
+	save(brandLogo, "name", brandName)
+	wantBrand(t, "saved without a file", save("", "color", "navy"), true)
+	if got := e.open(""); len(brandAssets.FindAllString(got.body, -1)) != 3 { // icon, colours and logo
+		t.Errorf("the owner's console:\n%s", got.body)
+	}
+	wantBrand(t, "the region's console", o.do(ask{method: "GET", path: "/region"}), false)
+	for file, reason := range map[string]string{"GIF89a": "is not a PNG", strings.Repeat("x", 300<<10): "larger than 256 KiB"} {
+		got := save(file, "name", "Typed")
+		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) || untouched(t, got, "save").Get("name") != "Typed" || len(got.body) > 50_000 {
+			t.Errorf("%s: %d\n%.50000s", reason, got.status, got.body)
+		}
+	}
+	do := func(form string) reply {
+		return o.do(ask{method: "POST", path: page, body: form, contentType: "application/x-www-form-urlencoded"})
+	}
+	if got := do("do=remove-logo"); strings.Contains(got.body, "/logo.") || !strings.Contains(got.body, "/brand.") {
+		t.Errorf("without the logo:\n%s", got.body)
+	}
+	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
+}

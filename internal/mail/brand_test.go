@@ -1,0 +1,63 @@
+package mail_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"html"
+	"image"
+	"image/png"
+	netmail "net/mail"
+	"strings"
+	"testing"
+
+	"domicile/fsm/directory"
+	"domicile/internal/mail"
+	"domicile/internal/mail/mailtest"
+	"domicile/internal/ui"
+)
+
+// A letter has the brand of its organization: the name as text wherever it stands, and the logo within it.
+func TestSend_brand(t *testing.T) {
+	var file bytes.Buffer
+	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, 400, 100))); err != nil {
+		t.Fatal(err)
+	}
+	logo, name := file.String(), `Müller <b>"&" Söhne</b>, it@mueller.example`
+	shown := `src="data:image/png;base64,` + base64.StdEncoding.EncodeToString(file.Bytes()) + `" width="160" height="40"`
+	for organization, c := range map[string]struct {
+		ui.Choices
+		from     string
+		has, not string
+	}{
+		"all":      {ui.Choices{Name: name, Logo: logo}, name, shown, "<b>"},
+		"name":     {ui.Choices{Name: `Big "A", <a@b.example>`}, `Big "A", <a@b.example>`, "&lt;a@b.example&gt;", "<img"},
+		"wordmark": {ui.Choices{Logo: logo}, "Acme", `alt="Acme"`, "Harbour"},
+		"drawing":  {ui.Choices{Logo: "<svg/>"}, "Acme", ">Acme</p>", "<img"},
+		"pale":     {ui.Choices{Color: "#ffcc00"}, "Domicile", "color:#000000", "<img"},
+		"":         {ui.Choices{}, "Domicile", "color:#ffffff", "<img"},
+	} {
+		region, err := ui.NewBrand(ui.Choices{Name: "Harbour", Logo: logo})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sink, l := new(mailtest.Sink), letter()
+		l.Organization, l.Button = directory.OrganizationID(organization), mail.Button{Title: "Go", URL: "https://us.example.com/"}
+		s := newSender(t, mail.Config{Server: serve(t, sink.Server(), false), Security: mail.None, Brand: func(_ context.Context, id string) *ui.Brand {
+			if id != organization {
+				t.Errorf("the brand of %q is asked for, not of %q", id, organization)
+			}
+			return region.For(id, "Acme", c.Choices)
+		}})
+		if err := s.Send(t.Context(), l); err != nil {
+			t.Fatal(err)
+		}
+		got := sink.Letters()[0]
+		if from, err := got.Header.AddressList("From"); err != nil || len(from) != 1 || *from[0] != (netmail.Address{Name: c.from, Address: "no-reply@us.example.com"}) {
+			t.Errorf("%s: from %v: %v", organization, from, err)
+		}
+		if !strings.Contains(got.HTML, c.has) || strings.Contains(got.HTML, c.not) || !strings.Contains(html.UnescapeString(got.HTML), c.Name) || !strings.Contains(got.Body, c.Name) {
+			t.Errorf("%s: want %s and no %s in\n%s\n%s", organization, c.has, c.not, got.Body, got.HTML)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package text
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// colorNames are the basic ones of CSS.
+var colorNames = map[string]string{
+	"aqua": "0ff", "black": "000", "blue": "00f", "fuchsia": "f0f", "gray": "808080", "green": "008000", "grey": "808080", "lime": "0f0",
+	"maroon": "800000", "navy": "000080", "olive": "808000", "orange": "ffa500", "purple": "800080", "red": "f00", "silver": "c0c0c0",
+	"teal": "008080", "white": "fff", "yellow": "ff0",
+}
+
+var (
+	hexColor = regexp.MustCompile(`^(?:# ?|0x)?(?:([0-9a-f]{6})(?:ff)?|([0-9a-f])([0-9a-f])([0-9a-f])f?)$`)
+	rgbColor = regexp.MustCompile(`^(?:rgba?)?[ (]*(\d{1,3})[ ,/]+(\d{1,3})[ ,/]+(\d{1,3})(?:[ ,/]+(?:1|1\.0+|100%))?[ )]*$`)
+)
+
+// Color reads an opaque colour as style guides and design tools write it, and returns it like "#1f6153".
+func Color(text string) (string, error) {
+	typed, _ := Name(text)
+	if typed = strings.TrimRight(lower(typed), ";, "); typed == "" {
+		return "", nil
+	}
+	if named, ok := colorNames[typed]; ok {
+		typed = named
+	}
+	if hexColor.MatchString(typed) {
+		return hexColor.ReplaceAllString(typed, "#$1$2$2$3$3$4$4"), nil
+	}
+	var rgb []byte
+	if found := rgbColor.FindStringSubmatch(typed); found != nil {
+		for _, digits := range found[1:] {
+			if n, err := strconv.ParseUint(digits, 10, 8); err == nil {
+				rgb = append(rgb, byte(n))
+			}
+		}
+	}
+	if len(rgb) != 3 {
+		return "", fmt.Errorf("%q is not an opaque color: write it like #1f6153 or rgb(31, 97, 83)", short(typed))
+	}
+	return fmt.Sprintf("#%x", rgb), nil
+}

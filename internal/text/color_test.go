@@ -1,0 +1,23 @@
+package text_test
+
+import (
+	"regexp"
+	"testing"
+
+	"domicile/internal/text"
+	"domicile/internal/text/texttest"
+)
+
+// What is read goes into style sheets: it is six digits, and nothing else.
+func FuzzColor(f *testing.F) {
+	for given := range texttest.Spellings["color"] {
+		f.Add(given)
+	}
+	plain := regexp.MustCompile(`^(#[0-9a-f]{6})?$`)
+	f.Fuzz(func(t *testing.T, given string) {
+		read, _ := text.Color(given)
+		if again, err := text.Color(read); !plain.MatchString(read) || again != read || err != nil {
+			t.Errorf("%q is read as %q, and that as %q: %v", given, read, again, err)
+		}
+	})
+}

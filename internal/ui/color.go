@@ -1,0 +1,100 @@
+package ui
+
+import (
+	"encoding/hex"
+	"fmt"
+	"math"
+	"strings"
+)
+
+// color is red, green and blue, from 0 to 1.
+type color [3]float64
+
+var (
+	white, black = color{1, 1, 1}, color{}
+	lightGround  = color{0.96, 0.96, 0.95} // the darkest that text is on, in light mode
+	darkGround   = color{0.10, 0.12, 0.12} // the lightest, in dark mode
+)
+
+const (
+	readable = 4.5 // contrast of text (WCAG 2.2, 1.4.3)
+	pleasant = 6   // that we aim at where we choose
+	faint    = 1.5 // below which a button needs an edge to be seen
+)
+
+func parseColor(text string) (color, bool) {
+	raw, err := hex.DecodeString(strings.TrimPrefix(text, "#"))
+	if err != nil || len(raw) != 3 || text[0] != '#' {
+		return color{}, false
+	}
+	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
+}
+
+// sheetOf returns the style sheet of a colour. Links are as much darker as they have to be, or lighter in dark mode. Buttons have the colour
+// itself, unless it would vanish in the dark. The classes are for previews.
+func sheetOf(c color) []byte {
+	light, dark := c.toward(black, lightGround, readable), c.toward(white, darkGround, pleasant)
+	atNight := variables(dark, dark, white, darkGround)
+	return fmt.Appendf(nil, ":root, .in-light { %s }\n@media (prefers-color-scheme: dark) { :root { %s } }\n.in-dark { %s }\n",
+		variables(light, c, black, white), atNight, atNight)
+}
+
+func variables(accent, button, deeper, ground color) string {
+	hover, edge := button.mix(black, 0.25), button
+	if button.text() == black {
+		hover = button.mix(white, 0.25)
+	}
+	if contrast(button, ground) < faint {
+		hover, edge = button.mix(black, 0.08), button.mix(black, 0.25)
+	}
+	return fmt.Sprintf("--accent: %s; --accent-deep: %s; --accent-wash: %s; --glow: %[3]s; --on-accent: %s; "+
+		"--button: %s; --button-hover: %s; --button-edge: %s; --on-button: %s;",
+		accent, accent.mix(deeper, 0.25), ground.mix(button, 0.1), accent.text(), button, hover, edge, button.text())
+}
+
+// toward returns the colour with as much of another one as it needs to have a contrast with a ground.
+func (c color) toward(other, ground color, wanted float64) color {
+	mixed := c
+	for share := 0.0; contrast(mixed, ground) < wanted; share += 0.05 {
+		mixed = c.mix(other, share)
+	}
+	return mixed
+}
+
+// text returns white if that can be read on the colour, and else black, which then can.
+func (c color) text() color {
+	if contrast(c, white) < readable {
+		return black
+	}
+	return white
+}
+
+// String returns the colour as CSS has it.
+func (c color) String() string {
+	return fmt.Sprintf("#%02x%02x%02x", int(math.Round(c[0]*255)), int(math.Round(c[1]*255)), int(math.Round(c[2]*255)))
+}
+
+// mix returns the colour with a share of another one.
+func (c color) mix(other color, share float64) color {
+	for i := range c {
+		c[i] = math.Round((c[i]+(other[i]-c[i])*share)*255) / 255 // as CSS will have it
+	}
+	return c
+}
+
+// contrast is that of WCAG 2.2, from 1 to 21.
+func contrast(a, b color) float64 {
+	x, y := a.luminance(), b.luminance()
+	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
+}
+
+func (c color) luminance() float64 {
+	for i, v := range c {
+		if v <= 0.04045 {
+			c[i] = v / 12.92
+		} else {
+			c[i] = math.Pow((v+0.055)/1.055, 2.4)
+		}
+	}
+	return 0.2126*c[0] + 0.7152*c[1] + 0.0722*c[2]
+}
