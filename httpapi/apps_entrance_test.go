@@ -132,6 +132,26 @@ func TestStraight_toTheProvider(t *testing.T) {
 	}
 }
 
+// Where a name fits two organizations, the id wins over the reference id, and that over slug and domain.
+func TestStraight_precedence(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, false)
+	globex := s.globex()
+	for _, test := range []struct {
+		reference, name string
+		want            *tenant
+	}{
+		{"Customer 7/ä", "Customer 7/ä", globex},
+		{"acme", "acme", globex},
+		{"acme", "ACME", s.tenant}, // reference ids are exact
+		{"acme.example", "acme.example", globex},
+		{string(s.tenant.id), string(s.tenant.id), s.tenant},
+	} {
+		globex.change(func(f *command.OrganizationFields) { f.ReferenceID = test.reference })
+		test.want.isAsked(s.asks(s.browser(), "organization", test.name))
+	}
+}
+
 // Of several connections a domain picks one. Where there is a choice left, the person gets a page.
 func TestStraight_whereThereIsAChoice(t *testing.T) {
 	t.Parallel()

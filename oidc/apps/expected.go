@@ -76,6 +76,9 @@ func organizationNamed(view *state.View, name string) (*state.Organization, stri
 	if o, ok := view.Organization(directory.OrganizationID(name)); ok {
 		return o, ""
 	}
+	if o, ok := view.OrganizationByReferenceID(name); ok {
+		return o, ""
+	}
 	if o, ok := view.OrganizationBySlug(strings.ToLower(name)); ok {
 		return o, ""
 	}
