@@ -162,7 +162,7 @@ upgrade: build ## every released commit taken to the present one, node by node, 
 
 .PHONY: bench
 bench: build etcd ## teams and roles of 100,000 people; load on a 3-node region beside bare gin, bare raft and etcd, interleaved
-	$(GO) test -run '^$$' -bench Access ./console/access
+	$(GO) test -run '^$$' -bench 'Access|Attributes' ./console/access ./console/events
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 
 .PHONY: etcd

@@ -79,6 +79,7 @@ func New(deps Deps) (*Service, error) {
 			return nil, err
 		}
 	}
+	deps.Viewer = ledger.Viewer{Viewer: deps.Viewer}
 	books := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer}
 	feed := events.New(deps.Viewer)
 	s := &Service{

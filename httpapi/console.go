@@ -13,6 +13,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/httpapi/pages"
 	"domicile/internal/api"
@@ -186,6 +187,7 @@ func (a *server) showPage(all []pages.Page, page *pages.Page) handler {
 		if made := a.made(c); strings.HasPrefix(made, digest(c.Request.URL.Path)) { // from here on, the same form is meant anew
 			a.dropCookie(c, a.cookieName(madeCookie))
 		}
+		v.Context = ledger.Reading(v.Context)
 		data, err := page.Show(v)
 		if directory.KindOf(err) == directory.KindInvalid && len(v.Query) > 0 { // nobody can search for that
 			v.Query = url.Values{}

@@ -1,0 +1,33 @@
+package ledger
+
+import (
+	"context"
+	"sync/atomic"
+
+	"domicile/fsm/state"
+)
+
+type readingKey struct{}
+
+// Reading returns a context for work that runs several operations and writes nothing, as a page does. They share one confirmed view, so they
+// ask the leader once and show the same moment.
+func Reading(ctx context.Context) context.Context {
+	return context.WithValue(ctx, readingKey{}, new(atomic.Pointer[state.View]))
+}
+
+// Viewer is a state.Viewer that heeds Reading.
+type Viewer struct{ state.Viewer }
+
+// View implements state.Viewer.
+func (v Viewer) View(ctx context.Context, fresh state.Freshness) (*state.View, error) {
+	shared, reading := ctx.Value(readingKey{}).(*atomic.Pointer[state.View])
+	if !reading || !fresh.IsConfirmed() {
+		return v.Viewer.View(ctx, fresh)
+	}
+	if view := shared.Load(); view != nil {
+		return view, nil
+	}
+	view, err := v.Viewer.View(ctx, fresh)
+	shared.Store(view)
+	return view, err
+}
