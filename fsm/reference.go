@@ -19,10 +19,13 @@ func putReferences(tx *applying, o *state.Organization, p *command.PutReferences
 		return command.Result{}, nil
 	}
 	if one := changed[0]; len(changed) == 1 {
-		before := o.ReferenceID(one.Kind, one.ID)
-		tx.tell(one.Kind.String()+".reference_id_changed", one.ID, "", directory.AuditChange{Field: "reference_id", Old: before, New: one.Value})
+		event := "user.reference_id_changed"
+		if one.Kind == directory.OfTeam {
+			event = "team.reference_id_changed"
+		}
+		tx.tell(event, one.ID, "", directory.AuditChange{Field: "reference_id", Old: o.ReferenceID(one.Kind, one.ID), New: one.Value})
 	} else {
-		tx.tell("reference_ids.changed", strconv.Itoa(len(changed)), "")
+		tx.tell("organization.reference_ids_changed", o.Record().Slug, strconv.Itoa(len(changed)))
 	}
 	for _, r := range changed {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: strings.Clone(r.ID), Value: strings.Clone(r.Value)})

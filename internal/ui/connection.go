@@ -28,6 +28,9 @@ var labels = map[string]string{
 	"break_glass":              "Emergency addresses",
 	"phone.may_change":         "People can change the telephone number from your identity provider",
 	"phone.must_confirm":       "People must confirm a new number with a code",
+	"reference_id":             "Reference id",
+	"withheld_attributes":      "Withheld attributes",
+	"attributes":               "Attributes",
 	"scim":                     "Directory sync",
 
 	"created":                 "new",
