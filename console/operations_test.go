@@ -21,7 +21,7 @@ var least = map[api.Authority]string{
 		createKey listKeys revokeKey createConsoleLink allowMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
-		updateBrand deleteBrand putReferenceIds getRegionSnapshot`,
+		updateBrand deleteBrand putReferenceIds getRegionSnapshot getRegionEventSource`,
 	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
 		getBrand
@@ -29,7 +29,7 @@ var least = map[api.Authority]string{
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
 		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
-		listLinks listUserLinks deleteLinks deleteLink getSnapshot getMove consentToMove cancelMove exportAudit`,
+		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit`,
 	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
 		createTeam deleteTeam listUserAttributes`,

@@ -9,6 +9,8 @@ import (
 type EventOperations struct {
 	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List what changed in * since an event" is:"after-move waits refuses=403|404|410" more:"Events come in their order, each once, and can be read as soon as the request that caused them is answered. With Accept: text/event-stream the answer goes on with what happens (server-sent events), and a client that comes again with Last-Event-ID misses nothing. 410: some events are not kept any more; read a snapshot."`
 	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get * as the events that would make it" is:"media=application/x-ndjson" more:"One event in each line. The last one has the type snapshot.end: go on with the events after its id."`
+
+	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Tell where the events of * come from" is:"after-move" more:"Store it with a copy, and compare it before you go on or read a new snapshot."`
 }
 
 // Event is a change of what applications know of an organization.

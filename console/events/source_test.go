@@ -1,0 +1,23 @@
+package events
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// A copy that began during the upgrade would lack what the older nodes leave out of events.
+func TestGetSource_duringAnUpgrade(t *testing.T) {
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SeventhLevel)
+	if _, err := New(l).getSource(t.Context(), api.At{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {
+		t.Errorf("beside older nodes: %v", err)
+	}
+	l.Must("", &command.RaiseLevel{Level: command.EighthLevel})
+	if source, err := New(l).getSource(t.Context(), api.At{}, api.None{}); err != nil || source.Region != "us" || source.Cluster != "one" || source.Gone {
+		t.Errorf("afterwards: %+v, %v", source, err)
+	}
+}
