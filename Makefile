@@ -57,7 +57,7 @@ run: build ## run two regions, a demo identity provider and a mail sink here (do
 	$(BIN) dev $(ARGS)
 
 .PHONY: test
-test: browser strace promtool lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 7 minutes)
+test: browser strace promtool postgresql lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 7 minutes)
 	$(GO) test -count=1 -timeout 20m ./...
 
 .PHONY: race
@@ -89,6 +89,14 @@ promtool: ## install Debian's promtool where it is missing (it tests the alerts)
 	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq prometheus; \
 	  dpkg-deb -x prometheus_*.deb files; install files/usr/bin/promtool /usr/local/bin/; fi; }
 
+# The package would make a database and start its server. Tests start their own.
+.PHONY: postgresql
+postgresql: ## install Debian's PostgreSQL where it is missing (domicile mirror is tested with it)
+	@command -v initdb >/dev/null || ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { set -e; \
+	  conf=/etc/postgresql-common/createcluster.d/domicile.conf; trap 'rm -f "$$conf"' EXIT; \
+	  mkdir -p "$${conf%/*}"; echo 'create_main_cluster = off' >"$$conf"; \
+	  apt-get update -qq; DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql; }
+
 .PHONY: screenshots
 screenshots: build browser ## a picture of each page of the region that make run runs, in bin/screens
 	$(GO) run ./test/screens $(ARGS)
@@ -113,7 +121,7 @@ attacks: browser ## the table of known attacks and of the OpenID Foundation's mo
 	$(GO) run ./test/attacks
 
 .PHONY: chaos
-chaos: build strace ## two regions under load while leaders are killed, paused, partitioned, their disks fail and fill
+chaos: build strace postgresql ## two regions under load while leaders are killed, paused, partitioned, their disks fail and fill
 	$(GO) run ./test/chaos -binary $(BIN) $(ARGS)
 	$(if $(ARGS),,$(MAKE) --no-print-directory chart)
 

@@ -63,6 +63,8 @@ var importTable = map[string][]string{
 	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "console/...", "scim", "oidc", "console", "fsm/directory", "internal/..."},
 	"httpapi/limit": {},
 
+	"cmd/domicile/mirror": {"internal/api", "internal/seal"}, // a client: it knows a region by its API only
+
 	"cmd":             {everything},
 	"test":            {everything},
 	"deploy/examples": {}, // they know the product by its protocols only
@@ -87,6 +89,7 @@ var libraries = []struct {
 	{"github.com/hashicorp/raft-boltdb", []string{"cluster/storage"}, "one package knows the files of the log"},
 	{"go.etcd.io/bbolt", []string{"cluster/storage"}, "one package knows the files of the log"},
 	{"github.com/minio/minio-go", []string{"console/backup"}, "one package knows buckets"},
+	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror knows a database; nodes never write to one"},
 	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "one package handles passkeys"},
 	{"github.com/coreos/go-oidc", []string{"oidc", "oidc/provider", "deploy/examples/..."}, "one package checks ID tokens; the sample is a stock client"},
 	{"golang.org/x/oauth2", []string{"oidc", "internal/mail", "deploy/examples/..."}, "one package speaks to providers, one gets tokens for the mail server; the sample is a stock client"},

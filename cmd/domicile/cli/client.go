@@ -364,6 +364,8 @@ func refusalOf(resp *http.Response, answer []byte) error {
 // organizationID is what the ids of organizations look like.
 var organizationID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
+var errNoSlugs = errors.New("this key has not the right organizations:read, which finds an organization by its slug")
+
 // noOrganization is the name of one that there is not.
 type noOrganization string
 
@@ -383,7 +385,7 @@ func (c *client) organization(ctx context.Context, name string) (string, error) 
 	err = c.call(ctx, http.MethodGet, api.OrganizationsPath+"?slug="+url.QueryEscape(name), nil, &found)
 	if statusOf(err) == http.StatusForbidden {
 		if !organizationID.MatchString(name) {
-			return "", fmt.Errorf("this key has not the right organizations:read, which finds an organization by its slug: give its id in place of %q", name)
+			return "", fmt.Errorf("%w: give its id in place of %q", errNoSlugs, name)
 		}
 		return api.OrganizationsPath + "/" + url.PathEscape(name), nil
 	} else if err != nil {

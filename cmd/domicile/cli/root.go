@@ -28,6 +28,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newAuditCommand(), newResidencyCommand(),
 		newSignInCommand(),
 		newAppCommand(), newRoleCommand(), newEventsCommand(), newWebhookCommand(),
+		newMirrorCommand(),
 		newGroupCommand(),
 		newTeamCommand(),
 		newMappingCommand(),

@@ -1,0 +1,174 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"domicile/cmd/domicile/mirror"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+	"domicile/internal/text"
+)
+
+// mirrorSchema says where a mirror's tables are.
+type mirrorSchema struct{ file, name string }
+
+func (s *mirrorSchema) database() (*mirror.Database, error) {
+	if strings.Contains(s.file, "://") {
+		return nil, Usagef("--to-file takes the name of a file that holds the URL: others can read a command line")
+	}
+	if !mirror.SchemaName.MatchString(s.name) {
+		return nil, Usagef("--schema must have up to 63 lower-case letters, digits and underscores, such as domicile_eu")
+	}
+	address, err := seal.ReadTokenFile(s.file)
+	if err != nil {
+		return nil, err
+	}
+	database, err := mirror.NewDatabase(address, s.name)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", s.file, err)
+	}
+	return database, nil
+}
+
+func newMirrorCommand() *cobra.Command {
+	t, schema, m := new(target), new(mirrorSchema), new(mirror.Mirror)
+	cmd := &cobra.Command{
+		Use: "mirror", Short: "Keep organizations, people, teams and roles in your PostgreSQL", Args: Arguments(cobra.NoArgs),
+		Long: "Keeps the tables organizations, people, teams, memberships and roles of a schema equal to the region. It makes the tables,\n" +
+			"begins with a snapshot, and goes on where it was. While the region or the database is away, it tries again.\n" +
+			"--token-file names a key with the right events:read.",
+		Example: "domicile mirror --to-file postgres-url --url https://us.example.com --token-file mirror.key",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := t.client()
+			if err != nil {
+				return err
+			}
+			if m.Database, err = schema.database(); err != nil {
+				return err
+			}
+			if m.Once {
+				m.Patience = cmp.Or(m.Patience, time.Minute)
+			}
+			m.Feed, m.Log = eventFeed{c}, slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+			if t.IsJSON() {
+				m.Log = slog.New(slog.NewJSONHandler(cmd.ErrOrStderr(), nil))
+			}
+			return m.Run(cmd.Context())
+		},
+	}
+	t.flags(cmd)
+	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "", "`file` with the database's URL, postgres://USER:PASSWORD@HOST/DATABASE")
+	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile", "schema of the tables; each region needs its own")
+	_ = cmd.MarkPersistentFlagRequired("to-file")
+	cmd.Flags().StringVar(&m.Of, "of", "", "the one organization to keep (all when not given)")
+	cmd.Flags().BoolVar(&m.Once, "once", false, "end when the tables have caught up")
+	durationVar(cmd.Flags(), &m.Patience, "give-up-after", "fail when tries have failed for so long (never when not given; with --once after 1m)")
+	cmd.AddCommand(newMirrorStatusCommand(t, schema))
+	return cmd
+}
+
+func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
+	var limit time.Duration
+	cmd := &cobra.Command{
+		Use: "status", Short: "Show how far behind the tables are", Args: Arguments(cobra.NoArgs),
+		Long:    "Asks only the database. A mirror that runs notes every ten seconds that it has caught up, also if nothing happens.",
+		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			database, err := schema.database()
+			if err != nil {
+				return err
+			}
+			defer database.Close()
+			state, err := database.State(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if state.Position == "" {
+				return fmt.Errorf("schema %s holds no snapshot", schema.name)
+			}
+			behind := time.Duration(state.Behind * float64(time.Second)).Round(time.Millisecond)
+			err = t.print(cmd.OutOrStdout(), state, table{rows: [][]string{
+				{"copy of", mirror.Describe(&state.EventSource)}, {"attributes", cmp.Or(strings.Join(state.Attributes, ", "), "none")},
+				{"position", state.Position}, {"as of", second(state.AsOf)}, {"behind", "at most " + behind.String()},
+			}})
+			if err == nil && limit > 0 && behind > limit {
+				return fmt.Errorf("the tables may be %s behind, which is more than %s", behind, limit)
+			}
+			return err
+		},
+	}
+	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may be further behind, such as 1m")
+	return cmd
+}
+
+// eventFeed is a region's feed as a mirror reads it.
+type eventFeed struct{ *client }
+
+func feedPath(organization, below string) string {
+	if organization == "" {
+		return api.Base + "/events" + below
+	}
+	return api.OrganizationsPath + "/" + url.PathEscape(organization) + "/events" + below
+}
+
+// Find implements mirror.Feed.
+func (f eventFeed) Find(ctx context.Context, name string) (string, error) {
+	if id, _ := text.Slug(name); organizationID.MatchString(id) {
+		return id, nil
+	}
+	found, err := f.organization(ctx, name)
+	if _, none := errors.AsType[noOrganization](err); none || errors.Is(err, errNoSlugs) || errors.As(err, new(usageError)) {
+		return "", mirror.Refusal{Err: err}
+	}
+	return path.Base(found), lasting(err)
+}
+
+// Source implements mirror.Feed.
+func (f eventFeed) Source(ctx context.Context, organization string) (source api.EventSource, err error) {
+	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
+	switch status := statusOf(err); {
+	case status == http.StatusForbidden && organization == "":
+		err = fmt.Errorf("%w (a mirror needs the right events:read, and --of if its key is for one organization)", err)
+	case status == http.StatusNotFound && organization == "":
+		err = fmt.Errorf("%w (the region may run an older release than this mirror)", err)
+	case err == nil && source.Cluster == "":
+		err = fmt.Errorf("%s names no cluster; is this a region's address?", f.base)
+	}
+	return source, lasting(err)
+}
+
+// lasting makes a mirror.Refusal of an answer that the region would give again.
+func lasting(err error) error {
+	if status := statusOf(err); status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
+		return mirror.Refusal{Err: err}
+	}
+	return err
+}
+
+// Snapshot implements mirror.Feed.
+func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCloser, error) {
+	return f.open(ctx, feedPath(organization, "/snapshot"))
+}
+
+// Events implements mirror.Feed.
+func (f eventFeed) Events(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
+	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
+	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
+	if status := statusOf(err); status == http.StatusGone || status == http.StatusBadRequest { // or the position is none
+		return page, mirror.ErrMissed
+	}
+	return page, err
+}

@@ -1,0 +1,86 @@
+package mirror
+
+import (
+	"context"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"domicile/internal/api"
+)
+
+var (
+	putOrganization, putPerson, putTeam = organizations.putOne(), people.putOne(), teams.putOne()
+
+	// Earlier events about somebody who is erased have no record, so the person may be missing.
+	ofPerson      = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
+	putMembership = memberships.put("SELECT organization_id, $2::text, id, $4::text" + ofPerson + "$3")
+	putRoles      = roles.put("SELECT organization_id, id, unnest($3::text[])" + ofPerson + "$2")
+
+	// A DO block takes no arguments, so what is to go is named in settings of the transaction.
+	nameGone         = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
+	goneOrganization = "organization_id = current_setting('mirror.organization')"
+	goneID           = "id = current_setting('mirror.id')"
+
+	removePerson = []string{
+		roles.remove(goneOrganization + " AND person_" + goneID), memberships.remove(goneOrganization + " AND person_" + goneID),
+		people.remove(goneOrganization + " AND " + goneID),
+	}
+	removeTeam         = []string{memberships.remove(goneOrganization + " AND team_" + goneID), teams.remove(goneOrganization + " AND " + goneID)}
+	removeOrganization = []string{
+		roles.remove(goneOrganization), memberships.remove(goneOrganization), teams.remove(goneOrganization), people.remove(goneOrganization),
+		organizations.remove(goneID),
+	}
+)
+
+// batchSize is how many events or rows go to the database at once.
+const batchSize = 2000
+
+// apply makes the changes that events tell of, in their order.
+func (t *transaction) apply(ctx context.Context, events []api.Event) error {
+	for part := range slices.Chunk(events, batchSize) {
+		var batch pgx.Batch
+		for i := range part {
+			statementsOf(&part[i], func(statement string, args ...any) { batch.Queue(t.sql(statement), args...) })
+		}
+		if err := t.SendBatch(ctx, &batch).Close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// statementsOf gives the statements for an event: none for groups, connections, sessions, and the types of later releases.
+func statementsOf(e *api.Event, run func(statement string, args ...any)) {
+	remove := func(id string, statements []string) {
+		run(nameGone, e.Organization, id)
+		for _, statement := range statements {
+			run(statement)
+		}
+	}
+	switch e.Type {
+	case "organization.created", "organization.updated":
+		run(putOrganization, organizations.row(e)...)
+	case "organization.deleted", "organization.moved":
+		remove(e.Organization, removeOrganization)
+	case "user.created", "user.updated", "user.activated", "user.deactivated", "user.restored":
+		if e.User.Active == nil { // erased since
+			remove(e.User.ID, removePerson)
+		} else {
+			run(putPerson, people.row(e)...)
+		}
+	case "user.deleted", "user.erased":
+		remove(e.User.ID, removePerson)
+	case "team.created", "team.updated":
+		run(putTeam, teams.row(e)...)
+	case "team.deleted":
+		remove(e.Team.ID, removeTeam)
+	case "team.member.added", "team.member.changed":
+		run(putMembership, memberships.row(e)...)
+	case "team.member.removed":
+		run(memberships.remove("organization_id = $1 AND team_id = $2 AND person_id = $3"), e.Organization, e.Team.ID, e.User.ID)
+	case "role.changed":
+		run(roles.remove("organization_id = $1 AND person_id = $2 AND role <> ALL ($3)"), e.Organization, e.User.ID, rolesOf(e))
+		run(putRoles, e.Organization, e.User.ID, rolesOf(e))
+	}
+}

@@ -1,0 +1,150 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"domicile/internal/seal"
+)
+
+// Database is a schema in a PostgreSQL database. It connects when it is used, and is not safe for concurrent use.
+type Database struct {
+	config *pgx.ConnConfig
+	schema string
+	conn   *pgx.Conn // nil: there is none
+}
+
+// SchemaName is what schemas may be called: names that queries need not quote.
+var SchemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
+
+// NewDatabase reads the URL of a database. Its errors never have the URL, which may hold a password.
+func NewDatabase(url seal.Secret, schema string) (*Database, error) {
+	const example = "postgres://USER:PASSWORD@HOST/DATABASE"
+	if scheme, _, _ := strings.Cut(url.Reveal(), "://"); scheme != "postgres" && scheme != "postgresql" {
+		return nil, errors.New("it must hold a URL such as " + example + ", and nothing else")
+	}
+	config, err := pgx.ParseConfig(url.Reveal())
+	if file, unread := errors.AsType[*fs.PathError](err); unread {
+		return nil, fmt.Errorf("the URL names a file that cannot be read: %w", file)
+	} else if err != nil {
+		return nil, errors.New("the URL is not like " + example + "?sslmode=verify-full: check its port and parameters, and percent-encode the password")
+	}
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 10*time.Second)
+	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "domicile mirror")
+	config.RuntimeParams["client_encoding"] = "UTF8"
+	return &Database{config: config, schema: schema}, nil
+}
+
+// Close ends the connection.
+func (d *Database) Close() {
+	if d.conn != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		_ = d.conn.Close(ctx)
+		d.conn = nil
+	}
+}
+
+// State reads what the schema says of itself, without waiting for a mirror that writes.
+func (d *Database) State(ctx context.Context) (s State, err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	err = d.transact(ctx, func(t *transaction) error {
+		s, err = t.state(ctx)
+		return err
+	})
+	return s, err
+}
+
+// errOvertaken says that another mirror has changed the schema meanwhile.
+var errOvertaken = errors.New("another mirror was quicker")
+
+// change runs a transaction that has the schema for itself, unless the schema is no longer in the state that the change follows.
+func (d *Database) change(ctx context.Context, from *State, do func(*transaction) error) error {
+	return d.transact(ctx, func(t *transaction) error {
+		// A mirror that hangs must not keep the lock. Limits that are meant for the application's queries would stop each snapshot, and
+		// deferred foreign keys would object too late.
+		err := t.run(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
+			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lock()))
+		if err != nil {
+			return err
+		}
+		now, err := t.state(ctx)
+		if err != nil {
+			return err
+		}
+		if now.version != from.version || now.Position != from.Position || !sameFeed(&now.EventSource, &from.EventSource) ||
+			!slices.Equal(now.Attributes, from.Attributes) {
+			return errOvertaken
+		}
+		return do(t)
+	})
+}
+
+// lock is the number of the schema's advisory lock, which can be taken before there is a table. All releases must agree on it.
+func (d *Database) lock() int64 {
+	hash := fnv.New64a()
+	_, _ = hash.Write([]byte("domicile mirror " + d.schema))
+	return int64(hash.Sum64() >> 1)
+}
+
+func (d *Database) transact(ctx context.Context, do func(*transaction) error) error {
+	err := d.connect(ctx)
+	if err == nil {
+		err = pgx.BeginTxFunc(ctx, d.conn, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
+			return do(&transaction{tx, d.schema})
+		})
+	}
+	said, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return err
+	}
+	// No other try helps against a wrong password, database, right or table.
+	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool { return strings.HasPrefix(said.Code, class) }) {
+		return refusef("PostgreSQL, schema %s: %w", d.schema, said)
+	}
+	return fmt.Errorf("PostgreSQL, schema %s: %w", d.schema, err)
+}
+
+func (d *Database) connect(ctx context.Context) error {
+	if d.conn != nil {
+		return nil
+	}
+	conn, err := pgx.ConnectConfig(ctx, d.config)
+	if err != nil {
+		return err
+	}
+	d.conn = conn
+	if encoding := conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" {
+		d.Close()
+		return refusef("the database has the encoding %s, and people's names need UTF8", encoding)
+	}
+	return nil
+}
+
+// transaction runs statements in a schema.
+type transaction struct {
+	pgx.Tx
+	schema string
+}
+
+// sql puts the schema's name in place of "domicile". Setting search_path instead would change what the application's triggers mean.
+func (t *transaction) sql(statement string) string {
+	return strings.ReplaceAll(statement, "domicile.", `"`+t.schema+`".`)
+}
+
+func (t *transaction) run(ctx context.Context, statement string, args ...any) error {
+	_, err := t.Exec(ctx, t.sql(statement), args...)
+	return err
+}

@@ -1,0 +1,256 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"time"
+
+	"domicile/internal/api"
+)
+
+// Feed is the event feed of a region. An organization is an id, and "" stands for all of them.
+type Feed interface {
+	// Find returns the id of the organization that people call so.
+	Find(ctx context.Context, name string) (string, error)
+	Source(ctx context.Context, organization string) (api.EventSource, error)
+	Snapshot(ctx context.Context, organization string) (io.ReadCloser, error)
+	// Events returns ErrMissed if the feed cannot go on from that position.
+	Events(ctx context.Context, organization, after string, wait time.Duration) (api.Events, error)
+}
+
+// ErrMissed says that only a snapshot has what has happened.
+var ErrMissed = errors.New("events were missed, or the region was restored")
+
+// Refusal is an error that another try would only repeat. It ends a mirror.
+type Refusal struct{ Err error }
+
+// Error implements error.
+func (r Refusal) Error() string { return r.Err.Error() }
+
+// Unwrap returns the cause.
+func (r Refusal) Unwrap() error { return r.Err }
+
+func refusef(format string, args ...any) error { return Refusal{fmt.Errorf(format, args...)} }
+
+// Mirror keeps the tables of a schema equal to a feed.
+type Mirror struct {
+	Feed     Feed
+	Database *Database
+	Of       string        // the one organization to keep, as people call it; "": all
+	Once     bool          // end when the tables have caught up
+	Patience time.Duration // give up when tries have failed for so long; 0: never
+	Log      *slog.Logger
+
+	source    api.EventSource
+	state     State
+	had       []string  // the attributes of the source when the tables last had them; nil: they never had
+	failing   time.Time // since when; zero: the last try went well
+	following bool      // the feed has answered since the last failure
+	missed    string    // a position from which the feed does not go on
+}
+
+const (
+	pollWait     = 10 * time.Second       // for events; so often a mirror notes that there are none
+	gatherFor    = 100 * time.Millisecond // between transactions, so that a busy region makes few of them
+	firstPause   = 100 * time.Millisecond // after a failure
+	longestPause = 5 * time.Second
+	applyTimeout = 10 * time.Minute
+)
+
+// Run follows the feed until ctx ends, which is an error only with Once. It tries again after every error but a Refusal.
+func (m *Mirror) Run(ctx context.Context) error {
+	defer m.Database.Close()
+	for {
+		err := m.follow(ctx)
+		_, refused := errors.AsType[Refusal](err)
+		switch {
+		case err == nil || refused:
+			return err
+		case ctx.Err() != nil && m.Once:
+			return errors.New("interrupted before the tables had caught up")
+		case ctx.Err() != nil:
+			return nil
+		case m.failing.IsZero():
+			m.failing = time.Now()
+		}
+		failed := time.Since(m.failing)
+		if m.Patience > 0 && failed >= m.Patience {
+			return fmt.Errorf("gave up after %s: %w", m.Patience, err)
+		}
+		pause := min(max(failed/2, firstPause), longestPause)
+		m.Log.Warn("trying again", "in", pause.Round(firstPause), "error", err)
+		m.Database.Close()
+		rest(ctx, pause)
+	}
+}
+
+// follow makes one step after the other, until one fails. It checks the source first: after a failure, another cluster may answer
+// at the same address.
+func (m *Mirror) follow(ctx context.Context) error {
+	if err := m.identify(ctx); err != nil {
+		return err
+	}
+	for m.following = false; ; {
+		caughtUp, err := m.step(ctx)
+		if err != nil && !errors.Is(err, errOvertaken) {
+			return err
+		}
+		if caughtUp && m.Once {
+			return nil
+		}
+		if caughtUp {
+			rest(ctx, gatherFor)
+		}
+	}
+}
+
+// identify finds out which feed is asked for.
+func (m *Mirror) identify(ctx context.Context) (err error) {
+	if m.state, err = m.Database.State(ctx); err != nil {
+		return err
+	}
+	id := ""
+	if m.Of != "" {
+		// The name of an organization that is gone leads nowhere, or to another one.
+		if m.state.Organization != "" {
+			m.source, err = m.Feed.Source(ctx, m.state.Organization)
+			if _, refused := errors.AsType[Refusal](err); !refused && (err != nil || m.source.Gone) {
+				return err
+			}
+		}
+		if id, err = m.Feed.Find(ctx, m.Of); err != nil {
+			return err
+		}
+	}
+	m.source, err = m.Feed.Source(ctx, id)
+	return err
+}
+
+// step does what the state of the schema asks for.
+func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
+	if m.state, err = m.Database.State(ctx); err != nil {
+		return false, err
+	}
+	if m.state.Region != "" && !sameFeed(&m.state.EventSource, &m.source) {
+		return false, refusef("schema %s is a copy of %s, and this is %s: choose another --schema", m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
+	}
+	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {
+	case m.source.Gone:
+		return false, m.empty(ctx)
+	case m.state.Position == "":
+		return false, m.snapshot(ctx, "the schema has none")
+	case m.state.version < len(migrations):
+		return false, m.snapshot(ctx, "the schema is of an older release")
+	case !same && m.had != nil && slices.Equal(m.had, m.source.Attributes): // or the two would take turns with snapshots
+		return false, refusef("a mirror whose key has other attributes has taken over schema %s", m.Database.schema)
+	case !same:
+		return false, m.snapshot(ctx, "the key has other attributes")
+	case m.state.Position == m.missed:
+		return false, m.snapshot(ctx, ErrMissed.Error())
+	}
+	m.had = cleanAll(m.source.Attributes)
+	return m.poll(ctx)
+}
+
+// poll applies the next events.
+func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
+	wait := pollWait
+	if m.Once || !m.following {
+		wait = 0
+	}
+	page, err := m.read(ctx, wait)
+	if errors.Is(err, ErrMissed) {
+		m.missed = m.state.Position
+	}
+	if err != nil {
+		return false, err
+	}
+	var asOf *time.Time
+	if page.More {
+		asOf = &page.Events[len(page.Events)-1].Time
+	}
+	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	err = m.Database.change(ctx, &m.state, func(t *transaction) error {
+		if err := t.apply(ctx, page.Events); err != nil {
+			return err
+		}
+		return t.advance(ctx, page.Next, asOf)
+	})
+	if err != nil && !errors.Is(err, errOvertaken) {
+		return false, err
+	}
+	if !m.following {
+		m.Log.Info("following the feed", "of", Describe(&m.source), "schema", m.Database.schema, "position", page.Next)
+	}
+	m.following, m.failing = true, time.Time{}
+	return err == nil && !page.More, err
+}
+
+// maxChange is up to how many events of one change are applied in one transaction.
+const maxChange = 200_000
+
+// read returns the next events, and ends where a change ends: whoever goes from one team to another is never seen in both, or in none.
+// The events of one change have the same time.
+func (m *Mirror) read(ctx context.Context, wait time.Duration) (api.Events, error) {
+	all := api.Events{Next: m.state.Position}
+	for {
+		page, err := m.Feed.Events(ctx, m.source.Organization, all.Next, wait)
+		if err != nil {
+			return all, err
+		}
+		all = api.Events{Events: append(all.Events, page.Events...), Next: page.Next, More: page.More && len(page.Events) > 0}
+		if !all.More || len(all.Events) >= maxChange {
+			return all, nil
+		}
+		last := all.Events[len(all.Events)-1].Time
+		for i := len(all.Events) - 1; i >= len(all.Events)-len(page.Events)-1 && i >= 0; i-- {
+			if !all.Events[i].Time.Equal(last) {
+				return api.Events{Events: all.Events[:i+1], Next: all.Events[i].ID, More: true}, nil
+			}
+		}
+	}
+}
+
+// empty removes the copy of an organization that is gone, and ends the mirror.
+func (m *Mirror) empty(ctx context.Context) error {
+	if m.state.Region == "" {
+		return refusef("there is no organization %q in region %s", m.Of, m.source.Region)
+	}
+	err := m.Database.change(ctx, &m.state, func(t *transaction) error {
+		s := staging{transaction: t}
+		return s.replace(ctx, m.state.version, &m.source, func() (string, error) { return "", nil })
+	})
+	if err != nil {
+		return err
+	}
+	what := "was deleted"
+	if m.source.MovedTo != "" {
+		what = "has moved to " + m.source.MovedTo
+	}
+	return refusef("organization %s %s; its rows are removed from schema %s", m.source.Organization, what, m.Database.schema)
+}
+
+func sameFeed(a, b *api.EventSource) bool {
+	return a.Region == b.Region && a.Cluster == b.Cluster && a.Organization == b.Organization
+}
+
+// Describe names a feed to people.
+func Describe(s *api.EventSource) string {
+	region := fmt.Sprintf("region %s (cluster %s)", s.Region, s.Cluster)
+	if s.Organization == "" {
+		return region
+	}
+	return "organization " + s.Organization + " of " + region
+}
+
+func rest(ctx context.Context, pause time.Duration) {
+	select {
+	case <-time.After(pause):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,157 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"domicile/internal/api"
+)
+
+// migrations lead from each version of the schema to the next. A released one never changes. A snapshot follows them in the same
+// transaction, and fills what they add.
+//
+// The tables have no foreign keys and no unique reference ids: the region keeps these rules, and a snapshot may break them halfway.
+var migrations = []string{`
+	CREATE TABLE domicile.mirror_version (version integer NOT NULL);
+	INSERT INTO domicile.mirror_version VALUES (0);
+
+	CREATE TABLE domicile.mirror (
+		one             boolean PRIMARY KEY DEFAULT true CHECK (one),
+		region          text NOT NULL,
+		cluster         text NOT NULL,
+		organization_id text NOT NULL,
+		attributes      text[] NOT NULL,
+		position        text NOT NULL,
+		as_of           timestamptz NOT NULL
+	);
+
+	CREATE TABLE domicile.organizations (
+		id           text PRIMARY KEY,
+		reference_id text,
+		slug         text,
+		name         text,
+		domains      text[] NOT NULL DEFAULT '{}',
+		suspended    boolean NOT NULL DEFAULT true,
+		deleted      boolean NOT NULL DEFAULT false
+	);
+	CREATE INDEX ON domicile.organizations (reference_id);
+
+	CREATE TABLE domicile.people (
+		organization_id text,
+		id              text,
+		reference_id    text,
+		user_name       text,
+		display_name    text,
+		email           text,
+		email_verified  boolean NOT NULL DEFAULT false,
+		emails          text[] NOT NULL DEFAULT '{}',
+		external_id     text,
+		phone           text,
+		phone_confirmed boolean NOT NULL DEFAULT false,
+		active          boolean NOT NULL DEFAULT false,
+		source          text,
+		attributes      jsonb NOT NULL DEFAULT '{}',
+		created_at      timestamptz,
+		updated_at      timestamptz,
+		deleted         boolean NOT NULL DEFAULT false,
+		PRIMARY KEY (id, organization_id)
+	);
+	CREATE INDEX ON domicile.people (organization_id, reference_id);
+	CREATE INDEX ON domicile.people (reference_id) WHERE reference_id IS NOT NULL;
+	CREATE INDEX ON domicile.people USING hash (email); -- a B-tree would refuse a long text
+
+	CREATE TABLE domicile.teams (
+		organization_id text,
+		id              text,
+		reference_id    text,
+		name            text,
+		deleted         boolean NOT NULL DEFAULT false,
+		PRIMARY KEY (id, organization_id)
+	);
+	CREATE INDEX ON domicile.teams (organization_id, reference_id);
+
+	CREATE TABLE domicile.memberships (
+		organization_id text,
+		team_id         text,
+		person_id       text,
+		role            text NOT NULL,
+		PRIMARY KEY (organization_id, team_id, person_id)
+	);
+	CREATE INDEX ON domicile.memberships (person_id, organization_id);
+
+	CREATE TABLE domicile.roles (
+		organization_id text,
+		person_id       text,
+		role            text,
+		PRIMARY KEY (organization_id, person_id, role)
+	);
+`}
+
+// State is what a schema says of itself.
+type State struct {
+	api.EventSource
+	Position string    `json:"position"`       // in the feed; "": a snapshot is due
+	AsOf     time.Time `json:"as_of"`          // the tables have every change up to then
+	Behind   float64   `json:"behind_seconds"` // since then, by the database's clock
+
+	version int
+}
+
+// state reads the state. That of a schema which no mirror has is empty.
+func (t *transaction) state(ctx context.Context) (s State, err error) {
+	var made bool
+	err = t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&made)
+	if err != nil || !made {
+		return s, err
+	}
+	if err := t.QueryRow(ctx, t.sql(`SELECT version FROM domicile.mirror_version`)).Scan(&s.version); err != nil {
+		return s, err
+	}
+	if s.version > len(migrations) {
+		return s, refusef("schema %s has version %d, and this release knows %d: use a newer domicile", t.schema, s.version, len(migrations))
+	}
+	err = t.QueryRow(ctx, t.sql(`SELECT region, cluster, organization_id, attributes, position, as_of,
+		greatest(extract(epoch FROM clock_timestamp() - as_of), 0)::float8 FROM domicile.mirror`),
+	).Scan(&s.Region, &s.Cluster, &s.Organization, &s.Attributes, &s.Position, &s.AsOf, &s.Behind)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return s, nil
+	}
+	return s, err
+}
+
+// migrate brings the schema from a version to this release's.
+func (t *transaction) migrate(ctx context.Context, from int) error {
+	if from == len(migrations) {
+		return nil
+	}
+	// IF NOT EXISTS would want the right to create schemas even where it is there.
+	var there bool
+	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, t.schema).Scan(&there); err != nil {
+		return err
+	}
+	steps := migrations[from:]
+	if !there {
+		steps = append([]string{"CREATE SCHEMA " + pgx.Identifier{t.schema}.Sanitize()}, steps...)
+	}
+	for _, step := range steps {
+		if err := t.run(ctx, step); err != nil {
+			return err
+		}
+	}
+	return t.run(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
+}
+
+// claim stores whose copy the tables are, as of the beginning of the transaction.
+func (t *transaction) claim(ctx context.Context, source *api.EventSource, position string) error {
+	return t.run(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
+		DO UPDATE SET attributes = excluded.attributes, position = excluded.position, as_of = excluded.as_of`,
+		source.Region, source.Cluster, source.Organization, cleanAll(source.Attributes), position)
+}
+
+// advance stores the position, and up to when the tables have all changes; nil: up to now.
+func (t *transaction) advance(ctx context.Context, position string, asOf *time.Time) error {
+	return t.run(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
+}

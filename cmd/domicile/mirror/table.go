@@ -1,0 +1,113 @@
+package mirror
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"domicile/internal/api"
+)
+
+// table says how events become rows of a table.
+type table struct {
+	name   string
+	key    []string
+	values []string
+	row    func(*api.Event) []any // key and values; nil: a table with several rows for an event
+	held   bool                   // an application's foreign key may hold a row, which is emptied then; the last value is deleted
+}
+
+var (
+	organizations = &table{
+		name: "organizations", key: []string{"id"}, values: strings.Fields("reference_id slug name domains suspended deleted"), held: true,
+		row: func(e *api.Event) []any {
+			return []any{e.Organization, orNull(e.ReferenceID), orNull(e.Slug), clean(e.Name), cleanAll(e.Domains), e.Suspended, false}
+		},
+	}
+	people = &table{
+		name: "people", key: []string{"organization_id", "id"}, held: true,
+		values: strings.Fields(`reference_id user_name display_name email email_verified emails external_id phone phone_confirmed active source
+			attributes created_at updated_at deleted`),
+		row: func(e *api.Event) []any {
+			u, email := e.User, ""
+			if len(u.Emails) > 0 {
+				email = u.Emails[0]
+			}
+			return []any{
+				e.Organization, u.ID, orNull(u.ReferenceID), clean(u.UserName), orNull(u.DisplayName), orNull(email), u.Verified != nil && *u.Verified,
+				cleanAll(u.Emails), orNull(u.ExternalID), orNull(u.Phone), u.Confirmed, *u.Active, u.Source,
+				document(u.Attributes), u.Created, u.Modified, false,
+			}
+		},
+	}
+	teams = &table{
+		name: "teams", key: []string{"organization_id", "id"}, values: strings.Fields("reference_id name deleted"), held: true,
+		row: func(e *api.Event) []any {
+			return []any{e.Organization, e.Team.ID, orNull(e.Team.ReferenceID), clean(e.Team.Name), false}
+		},
+	}
+	memberships = &table{
+		name: "memberships", key: []string{"organization_id", "team_id", "person_id"}, values: []string{"role"},
+		row: func(e *api.Event) []any { return []any{e.Organization, e.Team.ID, e.User.ID, e.Role} },
+	}
+	roles = &table{name: "roles", key: []string{"organization_id", "person_id", "role"}}
+
+	// tables are in the order in which rows come. They go in the opposite one.
+	tables = []*table{organizations, people, teams, memberships, roles}
+)
+
+// rolesOf lists the roles that role.changed tells of.
+func rolesOf(e *api.Event) []string {
+	if e.Role == "" {
+		return cleanAll(e.Roles)
+	}
+	return append(cleanAll(e.Roles), e.Role)
+}
+
+func (t *table) columns() []string { return slices.Concat(t.key, t.values) }
+
+// list writes a pattern for each column, with the column's name in place of ?.
+func list(columns []string, pattern, between string) string {
+	all := make([]string, len(columns))
+	for i, column := range columns {
+		all[i] = strings.ReplaceAll(pattern, "?", column)
+	}
+	return strings.Join(all, between)
+}
+
+// put returns a statement that stores the rows of a query. A row that stays the same is not written, and fires no update trigger.
+func (t *table) put(rows string) string {
+	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name, list(t.columns(), "?", ", "), rows, list(t.key, "?", ", "))
+	if len(t.values) == 0 {
+		return statement + "NOTHING"
+	}
+	return statement + fmt.Sprintf("UPDATE SET %s WHERE (%s) IS DISTINCT FROM (%s)",
+		list(t.values, "? = excluded.?", ", "), list(t.values, "t.?", ", "), list(t.values, "excluded.?", ", "))
+}
+
+// putOne returns a statement that stores the row which is its arguments.
+func (t *table) putOne() string {
+	arguments := make([]string, len(t.columns()))
+	for i := range arguments {
+		arguments[i] = fmt.Sprint("$", i+1)
+	}
+	return t.put("VALUES (" + strings.Join(arguments, ", ") + ")")
+}
+
+// remove returns a statement that deletes the rows t that meet a condition. If an application's foreign key holds one, an error would stop the
+// mirror, and later deactivations with it. So that row stays with nothing but its key.
+func (t *table) remove(condition string) string {
+	all := fmt.Sprintf("DELETE FROM domicile.%s t WHERE %s", t.name, condition)
+	if !t.held {
+		return all
+	}
+	return fmt.Sprintf(`DO $$ DECLARE gone record; BEGIN
+		%[1]s;
+	EXCEPTION WHEN integrity_constraint_violation THEN
+		FOR gone IN SELECT %[4]s FROM domicile.%[2]s t WHERE %[3]s LOOP BEGIN
+			DELETE FROM domicile.%[2]s WHERE %[5]s;
+		EXCEPTION WHEN integrity_constraint_violation THEN
+			UPDATE domicile.%[2]s SET %[6]s, deleted = true WHERE %[5]s AND NOT deleted;
+		END; END LOOP;
+	END $$`, all, t.name, condition, list(t.key, "?", ", "), list(t.key, "? = gone.?", " AND "), list(t.values[:len(t.values)-1], "? = DEFAULT", ", "))
+}

@@ -1,0 +1,62 @@
+package mirror
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+)
+
+// clean replaces the one character that PostgreSQL stores in no text.
+func clean(text string) string { return strings.ReplaceAll(text, "\x00", "\uFFFD") }
+
+// cleanAll never returns nil, which would be NULL.
+func cleanAll(texts []string) []string {
+	all := make([]string, len(texts))
+	for i, text := range texts {
+		all[i] = clean(text)
+	}
+	return all
+}
+
+func orNull(text string) any {
+	if text == "" {
+		return nil
+	}
+	return clean(text)
+}
+
+// document returns attributes as an object that jsonb takes.
+func document(attributes map[string]json.RawMessage) string {
+	if len(attributes) == 0 {
+		return "{}"
+	}
+	var object map[string]any
+	raw, _ := json.Marshal(attributes) // they came as JSON
+	in := json.NewDecoder(bytes.NewReader(raw))
+	in.UseNumber()
+	_ = in.Decode(&object)
+	raw, _ = json.Marshal(cleanValue(object))
+	return string(raw)
+}
+
+func cleanValue(value any) any {
+	switch value := value.(type) {
+	case string:
+		return clean(value)
+	case json.Number: // JSON's have no bounds, PostgreSQL's have
+		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 || len(strings.TrimLeft(exponent, "+-")) > 3 {
+			return string(value)
+		}
+	case []any:
+		for i := range value {
+			value[i] = cleanValue(value[i])
+		}
+	case map[string]any:
+		object := make(map[string]any, len(value))
+		for name, member := range value {
+			object[clean(name)] = cleanValue(member)
+		}
+		return object
+	}
+	return value
+}

@@ -1,0 +1,163 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// Server is one with its files. The user postgres needs no password; all others do.
+type Server struct {
+	bin, dir string
+	process  *exec.Cmd     // nil: it does not run
+	ended    chan struct{} // closed when that has ended
+}
+
+// nobody runs the server in place of root, whom it refuses.
+const nobody = 65534
+
+// New makes a server and starts it.
+func New(ctx context.Context) (*Server, error) {
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
+	if initdb, err := exec.LookPath("initdb"); err == nil {
+		found = append(found, initdb)
+	}
+	if len(found) == 0 {
+		return nil, errors.New("there is no initdb: install PostgreSQL (make postgresql)")
+	}
+	dir, err := os.MkdirTemp("/tmp", "domicile-postgres-") // a socket's path is short, and nobody has to reach it
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{bin: filepath.Dir(found[len(found)-1]), dir: dir}
+	if err := s.create(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (s *Server) create(ctx context.Context) error {
+	initdb := s.command("initdb", "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
+	if initdb.SysProcAttr.Credential != nil {
+		if err := os.Chown(s.dir, nobody, nobody); err != nil {
+			return err
+		}
+	}
+	if out, err := initdb.CombinedOutput(); err != nil {
+		return fmt.Errorf("initdb: %w: %s", err, out)
+	}
+	if err := os.WriteFile(filepath.Join(s.dir, "data", "pg_hba.conf"), []byte("local all postgres trust\nlocal all all scram-sha-256\n"), 0o600); err != nil {
+		return err
+	}
+	return s.Start(ctx)
+}
+
+// command is a program of the server, run by somebody who is not root.
+func (s *Server) command(name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(filepath.Join(s.bin, name), args...)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, []string{"LC_ALL=C"}, &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
+	users, _ := os.ReadFile("/proc/self/uid_map")
+	switch mapped := strings.Fields(string(users)); {
+	case os.Geteuid() != 0:
+	case len(mapped) == 3 && mapped[2] == "1": // root of a user namespace without other users
+		as := []syscall.SysProcIDMap{{ContainerID: nobody, HostID: 0, Size: 1}}
+		cmd.SysProcAttr.Cloneflags, cmd.SysProcAttr.UidMappings, cmd.SysProcAttr.GidMappings = syscall.CLONE_NEWUSER, as, as
+	default:
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	}
+	return cmd
+}
+
+// URL is the address of a database for a user, who may be "name:password".
+func (s *Server) URL(user, database string) string {
+	return "postgres://" + user + "@/" + database + "?port=5432&sslmode=disable&host=" + url.QueryEscape(s.dir)
+}
+
+// Start starts the server, and waits until it has recovered.
+func (s *Server) Start(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for {
+		select {
+		case <-s.ended: // it refuses to start until the processes of a killed one are gone
+			s.process = nil
+		default:
+		}
+		if s.process == nil {
+			if err := s.launch(); err != nil {
+				return err
+			}
+		}
+		conn, err := pgx.Connect(ctx, s.URL("postgres", "postgres"))
+		if err == nil {
+			return conn.Close(ctx)
+		}
+		if ctx.Err() != nil {
+			log, _ := os.ReadFile(filepath.Join(s.dir, "log"))
+			return fmt.Errorf("start PostgreSQL: %w\n%s", err, log[max(0, len(log)-2000):])
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+}
+
+func (s *Server) launch() error {
+	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	// Tests kill processes, not machines, so nothing is lost without fsync.
+	cmd := s.command("postgres", "-D", "data", "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "dynamic_shared_memory_type=mmap")
+	cmd.Stdout, cmd.Stderr = log, log
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	ended := make(chan struct{})
+	s.process, s.ended = cmd, ended
+	go func() {
+		_ = cmd.Wait()
+		close(ended)
+	}()
+	return nil
+}
+
+// Kill ends the server and all of its processes by SIGKILL.
+func (s *Server) Kill() error {
+	if err := s.process.Process.Signal(syscall.SIGSTOP); err != nil { // so that it starts no more of them
+		return err
+	}
+	// Each leads a process group of its own.
+	all, _ := filepath.Glob("/proc/[0-9]*/status")
+	for _, file := range all {
+		if status, _ := os.ReadFile(file); strings.Contains(string(status), fmt.Sprintf("\nPPid:\t%d\n", s.process.Process.Pid)) {
+			child, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+			_ = syscall.Kill(child, syscall.SIGKILL)
+		}
+	}
+	s.end(syscall.SIGKILL)
+	return nil
+}
+
+func (s *Server) end(signal syscall.Signal) {
+	if s.process != nil {
+		_ = s.process.Process.Signal(signal)
+		<-s.ended
+		s.process = nil
+	}
+}
+
+// Close stops the server and deletes its files.
+func (s *Server) Close() error {
+	s.end(syscall.SIGQUIT)
+	return os.RemoveAll(s.dir)
+}
