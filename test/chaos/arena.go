@@ -49,7 +49,7 @@ func openArena(ctx context.Context, s settings) (*arena, error) {
 		)
 	}
 	if err == nil {
-		err = errors.Join(a.struck.follow(loading, s.seed), a.other.follow(loading, s.seed))
+		err = errors.Join(a.struck.follow(loading, s.seed), a.other.follow(loading, s.seed), a.struck.keepTables(ctx, s))
 	}
 	if err != nil {
 		return nil, errors.Join(err, a.close())
@@ -188,9 +188,13 @@ func (a *arena) followers(ctx context.Context) []row {
 	err := s.hook.finish(ctx, s.mirror)
 	told := s.score.turn()
 	told.reads = len(s.hook.post.lags)
+	compared := s.tables.audit(ctx)
+	kept := s.score.turn()
+	kept.reads = compared
 	return []row{
 		{name: "change to mirror", trials: 1, gaps: s.mirror.lags, tally: &tally{reads: len(s.mirror.lags)}},
 		{name: "change to webhook", trials: 1, gaps: s.hook.post.lags, tally: told, err: err},
+		{name: "tables in PostgreSQL", trials: 1, tally: kept},
 	}
 }
 

@@ -18,6 +18,9 @@ func (s *side) audit(ctx context.Context) {
 	if s.mirror != nil {
 		s.hook.audit(ctx, s.mirror)
 	}
+	if s.tables != nil {
+		s.tables.audit(ctx)
+	}
 	for _, b := range s.books {
 		for _, p := range s.places {
 			found, err := s.walk(ctx, b, p)

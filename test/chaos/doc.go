@@ -16,9 +16,10 @@
 //   - an application that follows the change feed from node to node, crashes and hangs misses no event, gets none twice or out of order, and
 //     has what snapshots and lists say (mirror.go);
 //   - one that a webhook tells, and that fails, hangs and crashes, gets every event of the feed, in order but for what may pass (receiver.go);
+//   - the tables that domicile mirror keeps in a PostgreSQL equal the region after each kind of strike, also when both were killed (tables.go);
 //   - the region that nobody struck sees nothing at all.
 //
-// The last rows of the report have the time from a change to those two applications, in place of gaps.
+// The last rows of the report have the time from a change to the first two applications, in place of gaps.
 //
 // Times are reported beside their goals: the gap is the longest time between two acknowledged writes of all writers on the
 // nodes that were not struck. Only a gap far above its goal fails the run, because machines differ.

@@ -48,6 +48,7 @@ func nemeses(kills int) []nemesis {
 		{name: "rolling SIGTERM", goal: handover, limit: gateGap, trials: 3, short: 2, do: rolling},
 		{name: "an organization restored, leader SIGKILL", limit: gateGap, trials: 3, short: 1, do: recoverOrganization},
 		{name: "an organization moved, both leaders SIGKILL", limit: gateGap, trials: 3, short: 1, do: moveOrganization},
+		{name: "mirror's database, leader and mirror SIGKILL", limit: gateGap, trials: 3, short: 1, do: killDatabase},
 		{name: "a revoked node returns, its disk empty", limit: gateGap, trials: 2, short: 1, do: returnRevoked},
 		{name: "backup target hangs", limit: gateGap, trials: 1, short: 1, do: hangBackups},
 		{name: "backup target full", limit: gateGap, trials: 1, short: 1, do: fillBackups},

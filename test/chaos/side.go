@@ -26,6 +26,7 @@ type side struct {
 	score  *score
 	mirror *mirror   // nil: nobody follows the feed
 	hook   *receiver // nil likewise
+	tables *tables   // nil: nobody keeps any
 
 	backups string // directory
 
@@ -227,7 +228,7 @@ func (s *side) others(not *place) []*place {
 // close ends everything.
 func (s *side) close() error {
 	s.running.Wait()
-	err := s.region.Close()
+	err := errors.Join(s.tables.close(), s.region.Close())
 	if scoreErr := s.score.close(); err == nil {
 		err = scoreErr
 	}
