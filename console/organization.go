@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -44,13 +45,12 @@ func (s *Service) showOrganization(org *directory.Organization) api.Organization
 
 func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 	fields := api.OrganizationFields{
-		Name: org.Name, Domains: org.Domains, Profile: string(org.Profile), SCIM: org.SCIM.String(), SCIMPaused: org.SCIMPaused,
-		Principal: org.Principal, TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Plan: org.Plan,
+		Profile: string(org.Profile), SCIM: org.SCIM.String(), TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Phone: showPhone(org.Phone),
 		SignIn: api.SignInPolicy{
 			SessionLifetime: seconds(org.SignIn.SessionLifetime), SessionIdle: seconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
 		},
-		BreakGlass: org.BreakGlass, Phone: showPhone(org.Phone), Suspended: org.Suspended, ReferenceID: org.ReferenceID, Withheld: org.Withheld,
 	}
+	copyAlike(&fields, &org.OrganizationFields)
 	if org.SingleToken {
 		fields.TokenMode = tokenModeSingle
 	}
@@ -62,14 +62,14 @@ func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 
 // chooseForOrganization gives an organization the chosen fields; the slices of the record that it came from are never written.
 func chooseForOrganization(org *directory.Organization, in *api.OrganizationFields) (err error) {
-	org.Name, org.Domains, org.Plan, org.Suspended = strings.TrimSpace(in.Name), foldAll(in.Domains), in.Plan, in.Suspended
+	copyAlike(&org.OrganizationFields, in)
+	org.Name, org.Domains = strings.TrimSpace(in.Name), foldAll(in.Domains)
 	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
-	org.SCIMPaused, org.Principal, org.SingleToken = in.SCIMPaused, strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
+	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
 		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
 	}
 	org.BreakGlass, org.Phone, org.RootEmail = foldAddresses(in.BreakGlass), phoneOf(in.Phone), ""
-	org.ReferenceID, org.Withheld = in.ReferenceID, in.Withheld
 	if in.Root != nil {
 		org.RootEmail = foldAddress(in.Root.Email)
 	}
@@ -82,6 +82,15 @@ func chooseForOrganization(org *directory.Organization, in *api.OrganizationFiel
 		org.DeletePolicy, err = directory.ParseDeletePolicy(in.DeletePolicy)
 	}
 	return err
+}
+
+// copyAlike copies the fields that have the same name and type in two structs. Only the others need a line each way.
+func copyAlike[To, From any](to *To, from *From) {
+	for field, value := range reflect.ValueOf(from).Elem().Fields() {
+		if same := reflect.ValueOf(to).Elem().FieldByName(field.Name); same.CanSet() && same.Type() == field.Type {
+			same.Set(value)
+		}
+	}
 }
 
 func showPhone(p directory.PhonePolicy) api.PhonePolicy {

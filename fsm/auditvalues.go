@@ -128,6 +128,7 @@ func origin(field, address string) value {
 	return text(field, scheme+"://"+host)
 }
 
+// organizationValues has every field: what is not here is no change either, see organizationChanges.
 func organizationValues(r *directory.Organization) []value {
 	return []value{
 		text("slug", r.Slug), text("name", r.Name), list("domains", r.Domains), text("root.email", r.RootEmail), text("scim_profile", string(r.Profile)),

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -193,25 +194,17 @@ func organizationRecord(tx *applying, f *command.OrganizationFields, created dir
 
 func sameOrganization(a, b *directory.Organization) bool { return len(organizationChanges(a, b)) == 0 }
 
-// organizationChanges names the fields that differ.
-func organizationChanges(a, b *directory.Organization) []string {
-	return changes{
-		{"slug", a.Slug != b.Slug},
-		{"name", a.Name != b.Name},
-		{"domains", !slices.Equal(a.Domains, b.Domains)},
-		{"root.email", a.RootEmail != b.RootEmail},
-		{"scim_profile", a.Profile != b.Profile},
-		{"scim", a.SCIM != b.SCIM},
-		{"scim_paused", a.SCIMPaused != b.SCIMPaused},
-		{"principal", a.Principal != b.Principal},
-		{"delete_policy", a.DeletePolicy != b.DeletePolicy},
-		{"single_token", a.SingleToken != b.SingleToken},
-		{"plan", a.Plan != b.Plan},
-		{"suspended", a.Suspended != b.Suspended},
-		{"sign_in", a.SignIn != b.SignIn},
-		{"break_glass", !slices.Equal(a.BreakGlass, b.BreakGlass)},
-		{"phone", a.Phone != b.Phone},
-		{"reference_id", a.ReferenceID != b.ReferenceID},
-		{"withheld_attributes", !slices.Equal(a.Withheld, b.Withheld)},
-	}.names()
+// organizationChanges names the fields that differ, as the detail of an audit row has them: an object by its own name.
+func organizationChanges(a, b *directory.Organization) (names []string) {
+	before := organizationValues(a)
+	for i, v := range organizationValues(b) {
+		if !slices.Equal(before[i].items, v.items) {
+			object, _, _ := strings.Cut(v.field, ".")
+			names = append(names, cmp.Or(releasedNames[v.field], object))
+		}
+	}
+	return slices.Compact(names)
 }
+
+// releasedNames are those that released audit rows have for fields, against the rule.
+var releasedNames = map[string]string{"root.email": "root.email", "scim_principal": "principal"}

@@ -1,0 +1,44 @@
+package fsm
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"domicile/fsm/directory"
+)
+
+// A change of any one field is a change, under the name that audit rows were released with. A field that organizationValues lacks fails here.
+func TestOrganizationChanges_haveEveryField(t *testing.T) {
+	org := new(directory.Organization)
+	var change func(fields reflect.Value)
+	change = func(fields reflect.Value) {
+		for field, v := range fields.Fields() {
+			before := *org
+			switch {
+			case v.Kind() == reflect.Struct:
+				change(v)
+				continue
+			case v.Kind() == reflect.Slice:
+				v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+			case v.Kind() == reflect.Bool:
+				v.SetBool(true)
+			case v.CanInt():
+				v.SetInt(60_000_000)
+			case v.CanUint():
+				v.SetUint(1)
+			default:
+				v.SetString("x")
+			}
+			if changed := organizationChanges(&before, org); len(changed) != 1 {
+				t.Errorf("a change of %s is %q: it needs one value in organizationValues", field.Name, changed)
+			}
+		}
+	}
+	change(reflect.ValueOf(&org.OrganizationFields).Elem())
+	names := organizationChanges(new(directory.Organization), org)
+	const released = "slug name domains root.email scim_profile scim scim_paused principal delete_policy single_token plan suspended sign_in break_glass phone"
+	if got := strings.Join(names, " "); !strings.HasPrefix(got, released) {
+		t.Errorf("all changes are %s, and were released as %s", got, released)
+	}
+}
