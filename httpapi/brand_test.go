@@ -110,6 +110,12 @@ func TestBrand_signInWithoutProvider(t *testing.T) {
 		wantBrand(t, fmt.Sprint("a wrong code for ", c), p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
 	}
 	p.take()
+	if _, err := p.nodes[0].services().Local.MailSetup(t.Context(), api.At{Organization: string(p.id)}, api.SetupMail{Email: rootAddress}); err != nil {
+		t.Fatal(err)
+	}
+	if letters := p.take(); len(letters) != 1 || !strings.Contains(letters[0].String(), "/login/emergency?organization=acme") {
+		t.Errorf("the address to keep has no brand: %v", letters)
+	}
 	p.link(guestAddress)
 	wantBrand(t, "a link that was replaced", p.open(b, link), true)
 }

@@ -77,18 +77,26 @@ func (s *Service) setupLetter(who *signer, link string) mail.Letter {
 	switch {
 	case who.kind == directory.AccountRoot:
 		letter.Text = []string{l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name)}
-		letter.After = append(letter.After, l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath))
+		letter.After = append(letter.After, l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+who.brandQuery()))
 	case who.kind == directory.AccountBreakGlass:
 		letter.Text = []string{l.Text("With this address you can repair single sign-on for %s if its identity provider fails. Set up a passkey for that now.", name)}
-		letter.After = append(letter.After, l.Text("Save the web address where you sign in then: %s", s.origin+EmergencyPath))
+		letter.After = append(letter.After, l.Text("Save the web address where you sign in then: %s", s.origin+EmergencyPath+who.brandQuery()))
 	case who.invitation != nil:
 		who.invite(&letter)
 		letter.Button.Title = l.Text("Accept the invitation")
-		letter.After = append(letter.After, l.Text("To sign in later, go to %s", s.origin+InvitedPath))
+		letter.After = append(letter.After, l.Text("To sign in later, go to %s", s.origin+InvitedPath+who.brandQuery()))
 	default:
 		letter.Text = []string{l.Text("Choose how you sign in to %s: with a passkey, or with a code by mail.", name)}
 	}
 	return letter
+}
+
+// brandQuery has a page of sign-in show the organization's brand; empty where it has none.
+func (w *signer) brandQuery() string {
+	if w.in.Brand().Version == 0 {
+		return ""
+	}
+	return "?organization=" + w.organization.Slug
 }
 
 // joinLetter is the invitation for a person who signs in with an existing account.
