@@ -71,7 +71,7 @@ func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	defer receiver.Close()
 	hooks := "/organizations/" + p.org.ID + "/webhooks"
 	var hook api.CreatedWebhook
-	fields := api.WebhookFields{Name: "bench", URL: receiver.URL, Types: []string{"user.created"}}
+	fields := map[string]any{"name": "bench", "url": receiver.URL, "types": []string{"user.created"}}
 	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, hooks, fields, &hook); err != nil {
 		return err
 	}

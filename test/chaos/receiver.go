@@ -81,7 +81,7 @@ func newReceiver(n *network, s settings, region string) (*receiver, error) {
 func (r *receiver) subscribe(ctx context.Context, s *side, organization string) error {
 	r.side = s
 	var made api.CreatedWebhook
-	fields := api.WebhookFields{Name: "chaos", URL: r.url, Types: []string{}}
+	fields := map[string]any{"name": "chaos", "url": r.url}
 	if err := s.region.Admin(ctx, s.region.Nodes[0], http.MethodPost, "/organizations/"+organization+"/webhooks", fields, &made); err != nil {
 		return err
 	}
