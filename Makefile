@@ -39,7 +39,8 @@ install-files:
 	install -m 644 deploy/package/domicile.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/domicile.conf
 	install -m 644 deploy/domicile.yaml $(DESTDIR)$(PREFIX)/share/domicile/domicile.yaml
 	cp -R README.md ARCHITECTURE.md CHANGELOG.md docs $(DESTDIR)$(PREFIX)/share/doc/domicile/
-	cp -R $(addprefix deploy/,domicile.yaml domicile.service examples prometheus grafana) $(DESTDIR)$(PREFIX)/share/doc/domicile/deploy/
+	tar -c --exclude-from=deploy/examples/.gitignore $(addprefix deploy/,domicile.yaml domicile.service examples prometheus grafana) | \
+	  tar -xm --no-same-owner -C $(DESTDIR)$(PREFIX)/share/doc/domicile
 	chmod -R u=rwX,go=rX $(DESTDIR)$(PREFIX)/share/doc/domicile
 
 .PHONY: package
@@ -70,7 +71,7 @@ race: ## the concurrent packages under the race detector
 .PHONY: lint
 lint: ## formatting, vet and staticcheck, of every module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
-	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod)); do \
+	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod deploy/examples/*/go.mod)); do \
 	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet ./...; $(STATICCHECK) ./...); done
 
 .PHONY: browser
@@ -152,11 +153,15 @@ simulate: build ## each provider's dialect with 10,000 users and 500 groups whil
 	$(GO) run ./test/simulate -binary $(BIN) $(ARGS)
 
 .PHONY: interop
-interop: build ## with a certified provider, stock clients, an S3 server and Vault (needs Node.js and npm, and vault or micromamba)
+interop: build postgresql ## with a certified provider, stock clients, the recipes, an S3 server and Vault (needs Node.js, npm and micromamba)
 	@command -v vault >/dev/null || test -x bin/vault/bin/vault || micromamba create -y -q -p $(CURDIR)/bin/vault -c conda-forge vault
-	cd test/interop/node && npm ci --no-audit --no-fund --silent
+	@test -x bin/python/bin/python3 || micromamba create -y -q -p $(CURDIR)/bin/python -c conda-forge python=3.12 'authlib>=1.6' flask psycopg
+	set -e; for dir in test/interop/node $(dir $(wildcard deploy/examples/*/package.json)); do \
+	  (cd $$dir; npm ci --ignore-scripts --no-audit --no-fund --silent); done
+	cd deploy/examples/nextjs && npm run --silent build
 	GOBIN=$(CURDIR)/bin/interop $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) PATH=$(CURDIR)/bin/interop:$$PATH:$(CURDIR)/bin/vault/bin $(GO) -C test/interop test -count=1 -v ./...
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) PATH=$(CURDIR)/bin/interop:$(CURDIR)/bin/python/bin:$$PATH:$(CURDIR)/bin/vault/bin \
+	  $(GO) -C test/interop test -count=1 -v $(ARGS) ./...
 
 .PHONY: openapi
 openapi: ## what Redocly and Spectral say of the API's description (needs Node.js and npm)

@@ -1,20 +1,19 @@
 package dev
 
 import (
-	"bufio"
-	"context"
-	"net"
+	"fmt"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
+	"net/http/httptest"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
 
 	"domicile/cmd/domicile/dev"
+	"domicile/test/example"
+	"domicile/test/region"
 )
 
 // Signing out ends the session here and, on the way by the provider (RP-Initiated Logout), the provider's own: the next
@@ -44,7 +43,7 @@ func TestBrowser_signOutHereAndAtTheProvider(t *testing.T) {
 }
 
 // An application of the SaaS signs a person in through the region, which asks the organization's provider; signing out there
-// signs out here and at the provider, and signing out here reaches the application over the back channel.
+// signs out here and at the provider, and signing out here signs out of the application.
 func TestBrowser_application(t *testing.T) {
 	us := laptop.Regions[0]
 	app := sample(t, us)
@@ -61,7 +60,7 @@ func TestBrowser_application(t *testing.T) {
 	address(t, browser, "alan@acme.example")
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
 	authenticate(t, browser, login(t, "alan@acme.example"))
-	awaitText(t, browser, app+"/", `"alan@acme.example"`)
+	awaitText(t, browser, app+"/", "Engineering: member")
 
 	follow(t, browser, "sign out of the application", `form[action="/logout"] button`)
 	awaitText(t, browser, app+"/", "Sign in")
@@ -73,67 +72,71 @@ func TestBrowser_application(t *testing.T) {
 	address(t, browser, "alan@acme.example")
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // it does not know the browser any more
 	authenticate(t, browser, login(t, "alan@acme.example"))
-	awaitText(t, browser, app+"/", `"alan@acme.example"`)
+	awaitText(t, browser, app+"/", "Engineering: member")
 	step(t, browser, "sign out here", chromedp.Navigate(home(us)+"/"))
 	follow(t, browser, "sign out here", buttonOut)
 	awaitText(t, browser, home(us)+"/logout/done", "You are signed out")
-	awaitReload(t, browser, app+"/", "Sign in")
-}
-
-// awaitReload opens a page again and again until it shows a text.
-func awaitReload(t *testing.T, browser context.Context, page, text string) {
-	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for {
-		step(t, browser, "open the page", chromedp.Navigate(page))
-		_, body := shown(browser)
-		if strings.Contains(body, text) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("no %q at %s:\n%s", text, page, body)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	step(t, browser, "open the application again", chromedp.Navigate(app))
+	awaitText(t, browser, app, "Sign in")
 }
 
 // sample runs deploy/examples/app as an application of a region, and returns its address.
 func sample(t *testing.T, r dev.RegionManifest) string {
 	t.Helper()
-	binary := filepath.Join(t.TempDir(), "app")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "domicile/deploy/examples/app").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	reserved, err := net.Listen("tcp", "127.0.0.1:0") // the region has to know the address before the application has it
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := reserved.Addr().String()
-	_ = reserved.Close()
+	operate(t, r, http.MethodPatch, "/organizations/"+r.Organizations[0].ID, map[string]any{"reference_id": "1"}, nil)
+	return example.Go(t).Start(t, region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken}, example.Database(t))
+}
+
+// The leader tells an application over the back channel that a session has ended, in a token that a stock library accepts.
+func TestBrowser_backChannel(t *testing.T) {
+	us := laptop.Regions[0]
+	codes, tokens := make(chan string, 10), make(chan string, 10)
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/callback":
+			codes <- r.FormValue("code")
+		case "/logout":
+			tokens <- r.PostFormValue("logout_token")
+		}
+		fmt.Fprint(w, "The application")
+	}))
+	defer app.Close()
 	var registered struct {
 		ID     string `json:"id"`
 		Secret string `json:"client_secret"`
 	}
-	operate(t, r, http.MethodPost, "/applications", map[string]any{
-		"name": "Sample", "redirect_uris": []string{"http://" + address + "/callback"},
-		"post_logout_redirect_uris": []string{"http://" + address + "/"},
-		"backchannel_logout_uri":    "http://" + address + "/backchannel-logout",
+	operate(t, us, http.MethodPost, "/applications", map[string]any{
+		"name": "Told", "redirect_uris": []string{app.URL + "/callback"}, "backchannel_logout_uri": app.URL + "/logout",
 	}, &registered)
-	process := exec.CommandContext(t.Context(), binary)
-	process.Env = append(os.Environ(), "APP_ISSUER="+r.URL+"/oidc", "APP_CLIENT_ID="+registered.ID,
-		"APP_CLIENT_SECRET="+registered.Secret, "APP_LISTEN="+address)
-	process.Stderr = os.Stderr
-	out, err := process.StdoutPipe()
-	if err == nil {
-		err = process.Start()
-	}
+	provider, err := oidc.NewProvider(t.Context(), us.URL+"/oidc")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = process.Process.Kill(); _ = process.Wait() })
-	place, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		t.Fatalf("the application did not start: %v", err)
+	config := oauth2.Config{
+		ClientID: registered.ID, ClientSecret: registered.Secret, Endpoint: provider.Endpoint(), RedirectURL: app.URL + "/callback",
+		Scopes: []string{oidc.ScopeOpenID},
 	}
-	return strings.TrimSpace(place)
+	browser, secret := visitor(t, us, "alan@acme.example", "Alan Mathison"), oauth2.GenerateVerifier()
+	step(t, browser, "sign in to the application", chromedp.Navigate(config.AuthCodeURL("state", oauth2.S256ChallengeOption(secret))))
+	awaitText(t, browser, app.URL, "The application")
+	granted, err := config.Exchange(t.Context(), <-codes, oauth2.VerifierOption(secret))
+	if err != nil {
+		t.Fatal(err)
+	}
+	who, err := provider.UserInfo(t.Context(), oauth2.StaticTokenSource(granted))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	step(t, browser, "open the region's page", chromedp.Navigate(home(us)+"/"))
+	follow(t, browser, "sign out", buttonOut)
+	select {
+	case token := <-tokens:
+		ended, err := provider.Verifier(&oidc.Config{ClientID: registered.ID}).VerifyLogout(t.Context(), token)
+		if err != nil || ended.Subject != who.Subject || ended.SessionID == "" {
+			t.Errorf("the logout token of %s says %+v: %v", who.Subject, ended, err)
+		}
+	case <-time.After(20 * time.Second):
+		t.Error("the application is not told")
+	}
 }

@@ -3,9 +3,7 @@ package dev
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -18,6 +16,7 @@ import (
 	"time"
 
 	"domicile/cmd/domicile/dev"
+	"domicile/test/port"
 	"domicile/test/region"
 )
 
@@ -64,7 +63,7 @@ type installation struct {
 func (i *installation) start(args ...string) error {
 	if i.base == 0 {
 		var err error
-		if i.base, err = freeBase(); err != nil {
+		if i.base, err = port.Laptop(20_000); err != nil {
 			return err
 		}
 	}
@@ -105,25 +104,6 @@ func (i *installation) stop() error {
 
 func (i *installation) control(action, node string) error {
 	return region.Run(context.Background(), i.binary, "dev", action, node, "--data", i.dir)
-}
-
-// freeBase finds 300 ports of which the ones that dev uses first are free.
-func freeBase() (int, error) {
-	for base := 20_000; base < 32_000; base += 300 {
-		free := true
-		for _, offset := range []int{0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 225, 226, 230} {
-			listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", base+offset))
-			if err != nil {
-				free = false
-				break
-			}
-			_ = listener.Close()
-		}
-		if free {
-			return base, nil
-		}
-	}
-	return 0, errors.New("no 300 free ports")
 }
 
 // client speaks for an API client; names below localhost go to loopback, as browsers have it.

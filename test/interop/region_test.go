@@ -67,13 +67,18 @@ func newTenant(t *testing.T, slug string, people ...string) *tenant {
 
 func (o *tenant) provision(t *testing.T, login string) string {
 	t.Helper()
-	name := login + "@acme.example"
+	return provision(t, o.At(us.Nodes[1]), login, login+"@acme.example")
+}
+
+// provision makes a person with a user name at acme.example, and returns their id.
+func provision(t *testing.T, scim region.API, login, email string) string {
+	t.Helper()
 	var made struct {
 		ID string `json:"id"`
 	}
-	err := o.At(us.Nodes[1]).Do(t.Context(), http.MethodPost, "/Users", map[string]any{
+	err := scim.Do(t.Context(), http.MethodPost, "/Users", map[string]any{
 		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
-		"userName": name, "displayName": login, "active": true, "emails": []map[string]any{{"value": name, "primary": true}},
+		"userName": login + "@acme.example", "displayName": login, "active": true, "emails": []map[string]any{{"value": email, "primary": true}},
 	}, &made)
 	if err != nil {
 		t.Fatal(err)

@@ -14,42 +14,36 @@ import (
 
 // TestKeyring_vault: a node runs with a key ring that only Vault has, by the lines of docs/operations.md, and says why it cannot without.
 func TestKeyring_vault(t *testing.T) {
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	addresses, err := port.Free(2) // Vault takes the next port too
-	check(err)
+	check(t, err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
 	t.Setenv("VAULT_TOKEN", "of-this-run")
 	server := exec.Command("vault", "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=of-this-run", "-dev-listen-address="+addresses[0])
-	check(server.Start())
+	check(t, server.Start())
 	t.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait() })
 	r, err := region.Prepare(t.Context(), region.Options{Binary: os.Getenv("DOMICILE_BINARY"), Dir: t.TempDir(), Size: 1, Configure: func(_ int, c *config.Config) {
 		c.KeyringFile, c.KeyringCommand = "", strings.Fields("vault kv get -field=ring secret/domicile/us")
 	}})
-	check(err)
+	check(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		if err := region.Run(t.Context(), "vault", "kv", "put", "secret/domicile/us", "ring=@"+r.PKI("keyring.json")); err == nil || time.Now().After(deadline) {
-			check(err)
+			check(t, err)
 			break
 		}
 	}
-	check(os.Remove(r.PKI("keyring.json")))
+	check(t, os.Remove(r.PKI("keyring.json")))
 	node := r.Nodes[0]
-	check(r.Launch(t.Context(), node))
-	check(r.At(node).Settle(t.Context()))
+	check(t, r.Launch(t.Context(), node))
+	check(t, r.At(node).Settle(t.Context()))
 	_, err = r.NewOrganization(t.Context(), node, "acme", "")
-	check(err)
-	check(node.Stop())
+	check(t, err)
+	check(t, node.Stop())
 
 	t.Setenv("VAULT_TOKEN", "revoked")
-	check(node.Start())
+	check(t, node.Start())
 	exit, err := node.Wait(time.Minute)
-	check(err)
+	check(t, err)
 	if log, _ := os.ReadFile(node.Log()); exit == nil || !strings.Contains(string(log), "permission denied") || !strings.Contains(string(log), "keyring_command vault") {
 		t.Errorf("without access to Vault the node ends with %v:\n%s", exit, log)
 	}

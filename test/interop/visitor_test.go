@@ -45,7 +45,12 @@ var (
 // walk opens an address and goes on until a page has no form that was not filled yet.
 func (v *visitor) walk(t *testing.T, address string) page {
 	t.Helper()
-	request := v.request(t, http.MethodGet, address, nil)
+	return v.send(t, v.request(t, http.MethodGet, address, nil))
+}
+
+// send is walk from any request.
+func (v *visitor) send(t *testing.T, request *http.Request) page {
+	t.Helper()
 	seen := map[string]bool{}
 	for range 30 {
 		if v.stop != "" && strings.HasPrefix(request.URL.String(), v.stop) {
@@ -116,10 +121,11 @@ func (v *visitor) form(body string) (action string, fields url.Values, ok bool) 
 	if found == nil || attributes(found[1])["action"] == "/language" { // every page has that one
 		return "", nil, false
 	}
-	fields, asked := url.Values{}, v.eager
+	fields, asked, pressed := url.Values{}, v.eager, false
 	for _, input := range inputTag.FindAllStringSubmatch(found[2], -1) {
-		a := attributes(input[1])
-		if a["name"] == "" {
+		a, button := attributes(input[1]), strings.HasPrefix(input[0], "<button")
+		other := button && pressed // Enter presses the first button only
+		if pressed = pressed || button; other || a["name"] == "" {
 			continue
 		}
 		value := a["value"]

@@ -46,6 +46,25 @@ func Free(count int) ([]string, error) {
 	return addresses, nil
 }
 
+// Laptop finds the first of 300 ports for `domicile dev`, of which those that it uses first are free.
+func Laptop(from int) (int, error) {
+	for base := from; base < 32_000; base += 300 {
+		free := true
+		for _, offset := range []int{0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 225, 226, 230} {
+			listener, err := net.Listen("tcp", loopback(base+offset))
+			if err != nil {
+				free = false
+				break
+			}
+			_ = listener.Close()
+		}
+		if free {
+			return base, nil
+		}
+	}
+	return 0, errors.New("no 300 free ports")
+}
+
 func hold() error {
 	for start := first; start < last; start += blockSize {
 		if listener, err := net.Listen("tcp", loopback(start)); err == nil {

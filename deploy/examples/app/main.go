@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 func main() {
@@ -17,19 +20,22 @@ func main() {
 }
 
 func run(ctx context.Context) error {
-	listener, err := net.Listen("tcp", os.Getenv("APP_LISTEN"))
-	if err != nil {
+	a := &app{url: os.Getenv("APP_URL"), secret: []byte(os.Getenv("APP_SECRET")), mux: http.NewServeMux()}
+	if a.url == "" || len(a.secret) == 0 {
+		return errors.New("set APP_URL and APP_SECRET")
+	}
+	var err error
+	if a.db, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL")); err != nil {
 		return err
 	}
-	url := os.Getenv("APP_URL")
-	if url == "" {
-		url = "http://" + listener.Addr().String()
-	}
-	a, err := newApp(ctx, os.Getenv("APP_ISSUER"), os.Getenv("APP_CLIENT_ID"), os.Getenv("APP_CLIENT_SECRET"), url)
-	if err != nil {
+	defer a.db.Close()
+	a.mux.HandleFunc("GET /{$}", a.home)
+	if err := a.connect(ctx); err != nil {
 		return err
 	}
-	fmt.Println(url)
-	server := &http.Server{Handler: a.handler(), ReadHeaderTimeout: 5 * time.Second}
-	return server.Serve(listener)
+	server := &http.Server{
+		Addr: "127.0.0.1:" + cmp.Or(os.Getenv("PORT"), "3000"), Handler: http.NewCrossOriginProtection().Handler(a.mux),
+		ReadHeaderTimeout: 5 * time.Second,
+	}
+	return server.ListenAndServe()
 }

@@ -1,0 +1,17 @@
+"""A small application with its own users table, whose people sign in through a region. signin.py is all that it needs for that."""
+
+from os import environ
+
+from flask import render_template
+
+from core import app
+from signin import current_user
+
+
+@app.get("/")
+def home() -> str:
+    return render_template("home.html", user=current_user())
+
+
+if __name__ == "__main__":
+    app.run(port=int(environ.get("PORT", "3000")))

@@ -1,0 +1,99 @@
+package example
+
+import (
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"domicile/internal/seal"
+	"domicile/test/port"
+	"domicile/test/postgres"
+	"domicile/test/region"
+)
+
+// Dir is deploy/examples, as a suite below test sees it.
+const Dir = "../../deploy/examples"
+
+// Application is one of the examples.
+type Application struct {
+	Name     string   // of its directory
+	Callback string   // path of its redirect URI
+	Command  []string // starts it there
+}
+
+// Go builds the example in Go.
+func Go(t *testing.T) Application {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "app")
+	check(t, region.Run(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
+	return Application{"app", "/callback", []string{binary}}
+}
+
+// Database starts a server with the examples' tables, and returns its address. more are statements that add rows.
+func Database(t *testing.T, more ...string) string {
+	t.Helper()
+	server, err := postgres.New(t.Context())
+	check(t, err)
+	t.Cleanup(func() { _ = server.Close() })
+	address := server.URL("postgres", "postgres")
+	db, err := pgx.Connect(t.Context(), address)
+	check(t, err)
+	defer db.Close(t.Context())
+	var statements []string
+	for _, file := range []string{"users.sql", "link.sql"} {
+		text, err := os.ReadFile(filepath.Join(Dir, file))
+		check(t, err)
+		statements = append(statements, string(text))
+	}
+	_, err = db.Exec(t.Context(), strings.Join(append(statements, more...), ";\n"))
+	check(t, err)
+	return address
+}
+
+// Start registers the application with the operator's API of a region, runs it until the test ends, and returns its address.
+func (a Application) Start(t *testing.T, operator region.API, database string) string {
+	t.Helper()
+	free, err := port.Free(1)
+	check(t, err)
+	_, number, _ := net.SplitHostPort(free[0])
+	address := "http://localhost:" + number // Next.js rewrites 127.0.0.1 to this name
+	var registered struct {
+		ID     string `json:"id"`
+		Secret string `json:"client_secret"`
+	}
+	check(t, operator.Do(t.Context(), http.MethodPost, "/applications", map[string]any{
+		"name": a.Name, "refresh_tokens": true, "redirect_uris": []string{address + a.Callback}, "post_logout_redirect_uris": []string{address + "/"},
+	}, &registered))
+
+	process := exec.CommandContext(t.Context(), a.Command[0], a.Command[1:]...)
+	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // npm has children
+	process.Cancel = func() error { return syscall.Kill(-process.Process.Pid, syscall.SIGKILL) }
+	process.Dir, process.Stderr = filepath.Join(Dir, a.Name), t.Output()
+	process.Env = append(os.Environ(), "APP_ISSUER="+strings.TrimSuffix(operator.Base, "/api/v1")+"/oidc", "APP_CLIENT_ID="+registered.ID,
+		"APP_CLIENT_SECRET="+registered.Secret, "APP_URL="+address, "APP_SECRET="+seal.RandomText(32), "PORT="+number, "DATABASE_URL="+database)
+	check(t, process.Start())
+	t.Cleanup(func() { _ = process.Wait() })
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		if conn, err := net.Dial("tcp", free[0]); err == nil {
+			_ = conn.Close()
+			return address
+		} else if time.Now().After(deadline) {
+			t.Fatalf("%s did not start: %v", a.Name, err)
+		}
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

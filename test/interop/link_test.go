@@ -1,0 +1,56 @@
+package interop
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"domicile/test/example"
+)
+
+// TestRecipes_link: link.sql gives a person one row however many requests come at once, and fails as its page in the manual says.
+func TestRecipes_link(t *testing.T) {
+	database := example.Database(t)
+	userOf := func(issuer, subject, customer, email string) string {
+		db, err := pgx.Connect(t.Context(), database)
+		if err != nil {
+			return err.Error()
+		}
+		defer db.Close(t.Context())
+		claims := map[string]any{"iss": issuer, "sub": subject, "email": email, "email_verified": true}
+		if customer != "" {
+			claims["organization"] = map[string]any{"reference_id": customer}
+		}
+		var id int
+		if err := db.QueryRow(t.Context(), "SELECT id FROM user_of($1)", claims).Scan(&id); err != nil {
+			return err.Error()
+		}
+		return fmt.Sprintf("row %d.", id)
+	}
+	for _, login := range []string{"ada", "newcomer"} {
+		var wait sync.WaitGroup
+		rows := make([]string, 8)
+		for i := range rows {
+			wait.Go(func() { rows[i] = userOf("us", login, "1", login+"@acme.example") })
+		}
+		wait.Wait()
+		for _, row := range rows {
+			if row != rows[0] || !strings.HasPrefix(row, "row ") || (row == "row 1.") != (login == "ada") {
+				t.Fatalf("%s gets %q", login, rows)
+			}
+		}
+	}
+	for _, c := range []struct{ name, issuer, subject, customer, want string }{
+		{"another person with the address of a linked row", "us", "other", "1", "query returned no rows"},
+		{"the same subject of another issuer", "eu", "ada", "1", "query returned no rows"},
+		{"an organization without reference id", "us", "other", "", `null value in column "customer_id"`},
+		{"the row's own person", "us", "ada", "1", "row 1."},
+	} {
+		if got := userOf(c.issuer, c.subject, c.customer, "ada@acme.example"); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s", c.name, got)
+		}
+	}
+}
