@@ -57,5 +57,6 @@ func (s *Service) Operations() []api.Bound {
 		do.ApproveDirectorySync.By(s.reviewSync(syncApprove)), do.ActivateDirectorySync.By(s.stepSync(syncActivate)),
 		do.ClaimDomain.By(s.claimDomain), do.ListDomains.By(s.listDomains), do.GetDomain.By(s.getDomain), do.DeleteDomain.By(s.deleteDomain),
 		do.VerifyDomain.By(s.verifyDomain), do.LookUpDomain.By(s.lookUpDomain),
+		do.ImportPart.By(s.importPart),
 	})
 }

@@ -21,7 +21,7 @@ var least = map[api.Authority]string{
 		createKey listKeys revokeKey createConsoleLink allowMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
-		updateBrand deleteBrand putReferenceIds getRegionSnapshot getRegionEventSource`,
+		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource`,
 	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
 		getBrand

@@ -145,7 +145,9 @@ func (s *Service) getOrganization(ctx context.Context, at api.At, _ api.None) (a
 	if err != nil {
 		return api.Organization{}, err
 	}
-	return s.showOrganization(o.Record()), nil
+	shown := s.showOrganization(o.Record())
+	shown.SCIMPath = o.SCIMPath()
+	return shown, nil
 }
 
 // listOrganizations returns a page of the organizations in which the caller acts, by id. Those made or deleted between two pages may be missing, never twice.

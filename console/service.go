@@ -13,6 +13,7 @@ import (
 	"domicile/console/backup"
 	"domicile/console/brand"
 	"domicile/console/events"
+	"domicile/console/importer"
 	"domicile/console/ledger"
 	"domicile/console/move"
 	"domicile/console/recovery"
@@ -26,20 +27,21 @@ import (
 	"domicile/internal/seal"
 )
 
-// Deps is what the console needs. All fields are required but DNS, Others and Used.
+// Deps is what the console needs. All fields are required but DNS, Others, Resources and Used.
 type Deps struct {
-	Proposer command.Proposer
-	Viewer   state.Viewer
-	Operator Operator
-	Keyring  *seal.Keyring
-	Identity seal.Identity // region and cluster, to bind what is sealed
-	Region   directory.Region
-	Egress   *egress.Client   // fetches issuers' discovery documents
-	DNS      *egress.Resolver // looks for proofs of domains; nil: the system's servers
-	Others   []api.Bound      // operations that other services run
-	Backups  *backup.Store    // nil: the region keeps none
-	NewID    func() string    // seal.NewID
-	Try      access.Try
+	Proposer  command.Proposer
+	Viewer    state.Viewer
+	Operator  Operator
+	Keyring   *seal.Keyring
+	Identity  seal.Identity // region and cluster, to bind what is sealed
+	Region    directory.Region
+	Egress    *egress.Client   // fetches issuers' discovery documents
+	DNS       *egress.Resolver // looks for proofs of domains; nil: the system's servers
+	Others    []api.Bound      // operations that other services run
+	Backups   *backup.Store    // nil: the region keeps none
+	NewID     func() string    // seal.NewID
+	Try       access.Try
+	Resources importer.Resources // reads what is imported; nil: nothing is
 	// Refuses reports whether an identity provider refuses the newest client secret of a connection, and all that there are.
 	Refuses  func(context.Context, *directory.Connection) (newest, all bool)
 	Webhooks *http.Client // the way to the addresses that events are sent to; nil: Egress

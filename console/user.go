@@ -33,6 +33,9 @@ func showUser(at api.At, o *state.Organization, u *directory.User) api.User {
 		Source: sources[u.Source], Created: u.Created.UTC(), Modified: u.Modified.UTC(),
 		ReferenceID: o.ReferenceID(directory.OfUser, string(u.ID)), Attributes: o.Record().Disclose(u, at.Attributes),
 	}
+	if imported, ok := o.Imported(u.ID); ok {
+		shown.SCIMID = imported.SCIMID
+	}
 	if invitation, open := o.Invitation(u.ID); open {
 		shown.Invitation = &api.Invitation{Sent: invitation.Sent.UTC(), Expires: invitation.Expires.UTCOrNil()}
 	}

@@ -24,6 +24,7 @@ type applying struct {
 	organizationID directory.OrganizationID
 	actor          string
 	request        string // of the identity provider's, if it is one
+	importing      bool   // the command is a step of an import
 
 	subject   subject             // for the sync log
 	logged    uint32              // rows of the sync log so far
@@ -137,6 +138,11 @@ var table = map[command.Kind]applyFunc{
 	command.KindArrive:                  on(arrive),
 	command.KindReseal:                  on(reseal),
 	command.KindPutReferences:           in(putReferences),
+
+	command.KindImport:      on(runImport),
+	command.KindPutSCIMID:   in(putSCIMID),
+	command.KindPutSCIMPath: in(putSCIMPath),
+	command.KindPutLink:     in(putLink),
 }
 
 // on makes an applyFunc of a function over one concrete payload.

@@ -115,6 +115,7 @@ func (tx *applying) convert(o *state.Organization, ids []directory.ResourceID, t
 			tx.handBack(o, &next)
 		}
 		tx.state.DropInvitation(o, user.ID)
+		endWaiting(o, user.ID)
 		tx.forgetName(o, user)
 		touchGroupsOf(tx, o, user.Number) // SCIM shows only members of its own
 		converted++

@@ -8,8 +8,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// message leaves something to be delivered; position and time are the command's, and the organization where none is named.
+// message leaves something to be delivered; position and time are the command's, and the organization where none is named. An import mails nobody.
 func (tx *applying) message(e directory.Message) {
+	if tx.importing {
+		return
+	}
 	if e.Organization == "" {
 		e.Organization = tx.organizationID
 	}

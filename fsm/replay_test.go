@@ -96,6 +96,7 @@ var replays = []replay{
 	}},
 	{"replay_8", false, []string{"raise_level_8", "create_organization", "update_organization", "create_user", "put_references"}},
 	{"replay_8_brand", false, []string{"raise_level_8", "create_organization", "put_brand"}},
+	{"replay_8_import", false, []string{"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link"}},
 	{"replay_8_tokens", false, []string{ // a refresh token is used, and another one out of its turn
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2", "put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",

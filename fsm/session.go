@@ -26,7 +26,7 @@ func openSession(tx *applying, o *state.Organization, p *command.OpenSession) (c
 	if o.ShutsOut(user, tx.now) {
 		return command.Result{}, suspended()
 	}
-	linked, refusal := tie(tx, o, p)
+	linked, refusal := tie(tx, o, &directory.Link{Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User})
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -65,7 +65,7 @@ func (tx *applying) sessionFree(hash directory.Hash) *directory.Error {
 }
 
 // tie ties the identity to the user where it is not tied yet, and reports whether it was not.
-func tie(tx *applying, o *state.Organization, p *command.OpenSession) (bool, *directory.Error) {
+func tie(tx *applying, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
 	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
 	if linked && link.User != p.User {
 		return false, directory.Errorf(directory.KindConflict, "subject", "the identity belongs to another user")

@@ -16,6 +16,9 @@ func createUser(tx *applying, o *state.Organization, p *command.CreateUser) (com
 	if o.Taken(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
 	}
+	if refusal := tx.importable(o, p); refusal != nil {
+		return command.Result{}, refusal
+	}
 	yielding, refusal := tx.yielding(o, p)
 	if refusal != nil {
 		return command.Result{}, refusal
@@ -39,7 +42,11 @@ func createUser(tx *applying, o *state.Organization, p *command.CreateUser) (com
 		grant.User = user.Number
 		tx.give(o, grant)
 	}
-	tx.invite(o, user, p.Expires)
+	if tx.importing {
+		tx.noteImported(o, user)
+	} else {
+		tx.invite(o, user, p.Expires)
+	}
 	tx.subject = userSubject(user, p.Attributes)
 	if user.Source == directory.SourceInvited && tx.state.Level() >= command.SecondLevel {
 		tx.message(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
@@ -79,9 +86,14 @@ func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (c
 	if refusal := userNameFree(o, &p.UserFields, p.ID); refusal != nil {
 		return command.Result{}, refusal
 	}
+	adopted := p.Adopt && old.Source != directory.SourceRoot && tx.convert(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
+	if adopted {
+		old, _ = o.User(p.ID)
+		tx.tell("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
+	}
 	next := userRecord(tx, p.ID, &p.UserFields)
 	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
-	if sameUser(old, next) {
+	if sameUser(old, next) && !adopted {
 		tx.subject = userSubject(old, p.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}

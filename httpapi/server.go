@@ -101,7 +101,7 @@ func New(deps Deps) (http.Handler, error) {
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	return tidy{engine, a.ClientHeader}, nil
+	return tidy{formerPaths{engine, a.SCIM}, a.ClientHeader}, nil
 }
 
 func (a *server) engine() (*gin.Engine, error) {

@@ -41,7 +41,7 @@ func (r *request) findMembers(o *state.Organization, members []schema.Member, ot
 	found := make([]record, 0, len(members))
 	var unknown []string // a few more than a refusal names
 	for _, m := range members {
-		if r, ok := findAny(o, directory.ResourceID(m.ID)); ok {
+		if r, ok := findMember(o, m); ok {
 			found = append(found, r)
 		} else if len(unknown) <= maxUnknown {
 			unknown = append(unknown, schema.Quote(m.ID))

@@ -2,6 +2,7 @@ package scim
 
 import (
 	"iter"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -91,8 +92,11 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// find returns a visible record by id.
+// find returns a visible record by its id, or by the one that it had at the service before.
 func find(o *state.Organization, kind Kind, id string) (record, bool) {
+	if own, ok := o.BySCIMID(kind == Groups, id); ok {
+		id = string(own)
+	}
 	var r record
 	if kind == Users {
 		u, ok := o.User(directory.ResourceID(id))
@@ -110,12 +114,22 @@ func find(o *state.Organization, kind Kind, id string) (record, bool) {
 	return r, r.visible()
 }
 
-// findAny returns a visible record of either kind by id: a member can be both.
+// findAny returns a visible record of either kind by id: a member can be both. Where a user and a group were imported with one id, it is the user.
 func findAny(o *state.Organization, id directory.ResourceID) (record, bool) {
 	if r, ok := find(o, Users, string(id)); ok {
 		return r, true
 	}
 	return find(o, Groups, string(id))
+}
+
+// findMember is findAny for a member whose type the client may have said.
+func findMember(o *state.Organization, m schema.Member) (record, bool) {
+	if strings.EqualFold(m.Type, Groups.String()) {
+		if r, ok := find(o, Groups, m.ID); ok {
+			return r, true
+		}
+	}
+	return findAny(o, directory.ResourceID(m.ID))
 }
 
 // numbered returns a visible record of either kind by number.

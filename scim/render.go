@@ -2,6 +2,7 @@ package scim
 
 import (
 	"iter"
+	"net/url"
 	"slices"
 
 	"domicile/fsm/directory"
@@ -15,6 +16,14 @@ type view struct {
 	base  string
 	types *types
 	*state.Organization
+}
+
+// idOf returns the id that the identity provider knows a record by.
+func (v *view) idOf(r *record) string {
+	if r.isNew() {
+		return string(r.id)
+	}
+	return v.SCIMID(r.id)
 }
 
 // shown is what of a resource a client wants to see.
@@ -62,10 +71,11 @@ func (s *shown) append(out []byte, v *view, r *record) ([]byte, error) {
 	return append(out, schema.Marshal(v.types.of[r.kind], s.projection[r.kind].Apply(o))...), nil
 }
 
-// splice writes, ids needing no escape as we chose them, {"id":…,"meta":…,"groups":…, and then the stored document after its brace.
+// splice writes, ids needing no escape (directory.ValidateSCIMID), {"id":…,"meta":…,"groups":…, and then the stored document after its brace.
 func (v *view) splice(out []byte, r *record, members bool) []byte {
+	id := v.idOf(r)
 	out = append(out, `{"id":"`...)
-	out = append(out, r.id...)
+	out = append(out, id...)
 	out = append(out, `","meta":{"resourceType":"`...)
 	out = append(out, r.kind.String()...)
 	out = append(out, `","created":"`...)
@@ -78,7 +88,7 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 		out = appendTime(out, r.modified)
 	}
 	out = append(out, `","location":"`...)
-	out = v.appendLocation(out, r.kind, r.id)
+	out = v.appendLocation(out, r, id)
 	out = append(out, `","version":"W/\"`...)
 	out = appendUint(out, r.version)
 	out = append(out, `\""},`...)
@@ -147,10 +157,11 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 			out = append(out, ',')
 		}
 		first = false
+		id := v.idOf(&r)
 		out = append(out, `{"value":"`...)
-		out = append(out, r.id...)
+		out = append(out, id...)
 		out = append(out, `","$ref":"`...)
-		out = v.appendLocation(out, r.kind, r.id)
+		out = v.appendLocation(out, &r, id)
 		out = append(out, `","type":"`...)
 		if label == "" {
 			out = append(out, r.kind.String()...)
@@ -164,16 +175,18 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 	return out
 }
 
-// appendLocation writes the absolute URL of a resource. Neither base nor id needs escaping: the base is the operator's,
-// the ids are ours.
-func (v *view) appendLocation(out []byte, kind Kind, id directory.ResourceID) []byte {
+// appendLocation writes the absolute URL of a resource. The base is the operator's, and our own ids need no escaping.
+func (v *view) appendLocation(out []byte, r *record, id string) []byte {
+	if id != string(r.id) {
+		id = url.PathEscape(id)
+	}
 	out = append(out, v.base...)
-	out = append(out, kind.endpoint()...)
+	out = append(out, r.kind.endpoint()...)
 	out = append(out, '/')
 	return append(out, id...)
 }
 
-func (v *view) location(r *record) string { return string(v.appendLocation(nil, r.kind, r.id)) }
+func (v *view) location(r *record) string { return string(v.appendLocation(nil, r, v.idOf(r))) }
 
 // maxIndirect bounds the groups that are looked at for indirect memberships.
 const maxIndirect = 1000
@@ -235,7 +248,7 @@ func isApart(kind Kind, name string) bool {
 func (v *view) add(o schema.Object, r *record, name string) {
 	switch name {
 	case "id":
-		o[name] = string(r.id)
+		o[name] = v.idOf(r)
 	case "meta":
 		o[name] = v.meta(r)
 	case "externalId":
@@ -284,5 +297,5 @@ func (v *view) link(r *record, label string) schema.Object {
 	if label == "" {
 		label = r.kind.String()
 	}
-	return schema.Object{"value": string(r.id), "$ref": v.location(r), "type": label, "display": r.name()}
+	return schema.Object{"value": v.idOf(r), "$ref": v.location(r), "type": label, "display": r.name()}
 }

@@ -131,19 +131,24 @@ func namesSchema(quirks []schema.QuirkUse, err error) bool {
 	})
 }
 
-// restoreUser handles a create whose userName is taken. If the dialect says so, an inactive user with the same externalId is
-// the same person coming back, and is reactivated; any other user is a conflict.
+// restoreUser handles a create that the ledger takes for somebody who is there. An imported person becomes the identity provider's
+// user. If the dialect says so, an inactive user with the same externalId is the same person coming back, and is reactivated.
+// Anybody else is a conflict.
 func (r *request) restoreUser(ctx context.Context, fields command.UserFields, q *Query, refusal error) (Response, error) {
 	v, err := r.look(ctx, state.Confirmed())
 	if err != nil {
 		return Response{}, err
 	}
-	holder, ok := v.UserByName(fields.UserNameKey)
-	if !ok || holder.Source != directory.SourceSCIM || holder.Active || fields.ExternalID == "" ||
-		holder.ExternalID != fields.ExternalID || !r.tolerate(schema.RestoreInactive, "userName") {
-		return Response{}, taken(v.Organization, Users, "userName", fields.UserName, refusal)
+	holder, waits := v.Awaited(fields.UserNameKey, fields.Emails)
+	if !waits {
+		var ok bool
+		holder, ok = v.UserByName(fields.UserNameKey)
+		if !ok || holder.Source != directory.SourceSCIM || holder.Active || fields.ExternalID == "" ||
+			holder.ExternalID != fields.ExternalID || !r.tolerate(schema.RestoreInactive, "userName") {
+			return Response{}, taken(v.Organization, Users, "userName", fields.UserName, refusal)
+		}
 	}
-	result, err := r.propose(ctx, &command.ReplaceUser{ID: holder.ID, ExpectVersion: holder.Version, UserFields: fields})
+	result, err := r.propose(ctx, &command.ReplaceUser{ID: holder.ID, ExpectVersion: holder.Version, UserFields: fields, Adopt: waits})
 	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
 		return Response{}, directory.Unavailable(0, err, "another write to this user came first")
 	}

@@ -45,6 +45,9 @@ func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) 
 // showGroup says what a group leads to by the rules in force.
 func showGroup(o *state.Organization, g *directory.Group) api.Group {
 	shown := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID}
+	if imported, ok := o.Imported(g.ID); ok {
+		shown.SCIMID = imported.SCIMID
+	}
 	for member := range o.MembersOf(g.Number) {
 		shown.Members++
 		if _, isGroup := o.GroupByNumber(member); isGroup {

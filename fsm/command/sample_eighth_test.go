@@ -6,6 +6,11 @@ import (
 	"domicile/internal/seal"
 )
 
+var importedFields = command.UserFields{
+	Active: true, UserName: "kim@acme.example", UserNameKey: "kim@acme.example", DisplayName: "Kim", Emails: []string{"kim@acme.example"},
+	Attributes: `{"userName":"kim@acme.example"}`,
+}
+
 // eighthLevelSamples need level 8, but for the command that raises it.
 var eighthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.EighthLevel},
@@ -18,4 +23,11 @@ var eighthLevelSamples = []command.Payload{
 	&command.PutSigningKey{ID: "key-3", Use: directory.KeyIDTokenRSA, Private: seal.Sealed("k3"), Public: `{"kty":"RSA"}`},
 	&command.PutReferences{References: []directory.Reference{{Kind: directory.OfUser, ID: "user-1", Value: "42"}}, OnlyFirst: true},
 	&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:help@harbour.example", Logo: "\x89PNG"}},
+	&command.Import{Steps: []command.Payload{
+		&command.CreateUser{ID: "user-7", Source: directory.SourceInvited, UserFields: importedFields},
+		&command.ReplaceUser{ID: "user-7", UserFields: importedFields, Adopt: true},
+	}},
+	&command.PutSCIMID{ID: "user-7", SCIMID: "4711"},
+	&command.PutSCIMPath{Path: "/api/scim/v2"},
+	&command.PutLink{Connection: "connection-1", Subject: "subject-7", User: "user-7"},
 }

@@ -129,6 +129,11 @@ var table = [...]row{
 	KindPutReferences:           {"put_references", wire.EighthLevel, always, made[PutReferences]}, // applications may trust the one before
 	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, made[RotateRefresh]},  // only the ledger judges these tokens
 	KindPutBrand:                {"put_brand", wire.EighthLevel, never, made[PutBrand]},
+
+	KindImport:      {"import", wire.EighthLevel, always, made[Import]}, // as some of its steps
+	KindPutSCIMID:   {"put_scim_id", wire.EighthLevel, never, made[PutSCIMID]},
+	KindPutSCIMPath: {"put_scim_path", wire.EighthLevel, always, made[PutSCIMPath]}, // the path before is served no more
+	KindPutLink:     {"put_link", wire.EighthLevel, never, made[PutLink]},
 }
 
 // Kinds lists every known kind.

@@ -90,6 +90,7 @@ func (c *checker) organization(v *View, o *Organization) {
 	c.staged(o)
 	c.deleted(o)
 	c.invited(o)
+	c.imports(o)
 	c.connectionRequests(o)
 	c.domains(o)
 	c.syncLog(v, o)

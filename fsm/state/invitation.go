@@ -54,6 +54,7 @@ func (s *State) Forget(o *Organization, user *directory.User) {
 	if o.touchErased(user); s.level >= wire.SeventhLevel {
 		erased.Put(s, &directory.ErasedUser{User: directory.ResourceID(strings.Clone(string(user.ID))), At: s.at})
 	}
+	o.forgetImport(user.ID)
 	s.forgetLogs(o, user)
 	s.ForgetGrants(o, user.Number)
 	s.DropInvitation(o, user.ID)

@@ -279,6 +279,7 @@ func (o *Organization) DeleteGroup(group *directory.Group) {
 		o.RemoveMember(group.Number, member)
 	}
 	o.leaveAll(group.Number)
+	o.forgetImport(group.ID)
 	o.access.groups.Delete(teamRow{team: group.Team})
 	o.groups.Delete(group)
 	o.groupsName.Delete(group)

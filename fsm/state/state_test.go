@@ -63,6 +63,8 @@ func small(t testing.TB) (*State, *Organization) {
 	o.AppendSignIn(&directory.SignIn{Seq: 1, At: 1000, Way: directory.WayLocal, Reason: "code_wrong", User: "user-4", Email: "user-4@acme.example"}, 1000, 1)
 	grant(s, o)
 	o.PutReference(directory.Reference{Kind: directory.OfUser, ID: "user-3", Value: "42"})
+	Imports.Put(o, &directory.Imported{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
+	SCIMPaths.Put(o, &directory.SCIMPath{Path: "/scim/v2"})
 	s.UseTransaction(directory.Hash{3}, 5000)
 	s.Remember(remember.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
 	return s, o

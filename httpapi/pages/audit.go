@@ -228,6 +228,8 @@ var auditEvents = map[string]string{
 	"webhook.deleted":                    "Webhook deleted",
 	"users.converted":                    "People converted",
 	"users.renamed":                      "People renamed",
+	"user.handed_over":                   "Imported person handed over to the identity provider",
+	"organization.imported":              "Data imported",
 	"organization.reference_ids_changed": "Reference ids changed",
 	"user.reference_id_changed":          "Reference id changed",
 	"team.reference_id_changed":          "Reference id changed",

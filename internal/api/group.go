@@ -5,6 +5,7 @@ type Group struct {
 	ID          string      `json:"id"`
 	DisplayName string      `json:"display_name"`
 	ExternalID  string      `json:"external_id,omitempty" label:"external id"`
+	SCIMID      string      `json:"scim_id,omitempty" label:"scim id" doc:"The id that the identity provider knows it by, where an import brought one."`
 	Members     int         `json:"members" doc:"Direct ones, groups among them."`
 	Nested      int         `json:"nested,omitempty" label:"of them groups" doc:"How many of the members are groups. Whoever is in those only is not in this one."`
 	Teams       []GroupTeam `json:"teams" doc:"That its members are in because of it."`

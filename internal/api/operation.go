@@ -44,6 +44,7 @@ type Operations struct {
 	LossOperations          `chapter:"Losses"`
 	RecoveryOperations      `chapter:"Recovery"`
 	MoveOperations          `chapter:"Moves"`
+	ImportOperations        `chapter:"Imports"`
 	TeamOperations          `chapter:"Teams"`
 	SessionOperations       `chapter:"Sessions"`
 	LinkOperations          `chapter:"Links"`

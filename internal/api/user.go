@@ -65,6 +65,7 @@ type User struct {
 	DisplayName string    `json:"display_name"`
 	Emails      []string  `json:"emails" doc:"In lower case, the primary one first."`
 	ExternalID  string    `json:"external_id,omitempty" label:"external id"`
+	SCIMID      string    `json:"scim_id,omitempty" label:"scim id" doc:"The id that the identity provider knows it by, where an import brought one."`
 	ReferenceID string    `json:"reference_id,omitempty" doc:"Its id in your own database."`
 	Active      bool      `json:"active"`
 	Source      string    `json:"source" is:"enum=scim|invited|root|jit" doc:"Who owns the user: the IdP, people who invite by hand, or, for the root user, nobody."`

@@ -10,7 +10,7 @@ import (
 // New returns the binary's command: the commands of this package and those given.
 func New(version string, others ...*cobra.Command) *cobra.Command {
 	root := Parent("domicile", "Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",
-		newOrgCommand(), newMoveCommand(),
+		newOrgCommand(), newMoveCommand(), newImportCommand(),
 		newSettingsCommand(),
 		newTokenCommand(),
 		newKeyCommand(), newSetupLinkCommand(), newConsoleCommand(),

@@ -1,0 +1,442 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"domicile/cmd/domicile/node/services"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/importfile"
+	"domicile/internal/seal"
+	"domicile/oidc/oidctest"
+)
+
+type reported struct{ importReport }
+
+// imports runs an import, which must end with this status, and checks the ledger.
+func (s *shell) imports(code int, args ...string) (report reported) {
+	s.t.Helper()
+	out, complaint, got := s.bare("", slices.Concat([]string{"import"}, args, []string{"-o", "json", "--url", s.url, "--token-file", s.file})...)
+	if _, document, _ := strings.Cut(out, "{"); got != code || json.Unmarshal([]byte("{"+document), &report) != nil {
+		s.t.Fatalf("import: exit %d %q, want %d\n%s", got, complaint, code, out)
+	}
+	if err := s.ledgerView().Check(); err != nil {
+		s.t.Fatal(err)
+	}
+	return report
+}
+
+func (s *shell) ledgerView() *state.View {
+	s.t.Helper()
+	view, err := s.ledger.View(s.t.Context(), state.Confirmed())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return view
+}
+
+// imported finds somebody by their reference id.
+func (s *shell) imported(slug, referenceID string) (*state.Organization, *directory.User) {
+	s.t.Helper()
+	o, _ := s.ledgerView().OrganizationBySlug(slug)
+	id, _ := o.ByReferenceID(directory.OfUser, referenceID)
+	user, ok := o.User(directory.ResourceID(id))
+	if !ok {
+		s.t.Fatalf("nobody in %s has the reference id %s", slug, referenceID)
+	}
+	return o, user
+}
+
+// wantTeam checks who is in a team, and as what.
+func (s *shell) wantTeam(slug, team string, want ...string) {
+	s.t.Helper()
+	cmd := new(cobra.Command)
+	cmd.SetContext(s.t.Context())
+	c, path, err := (&target{url: s.url, tokenFile: s.file}).find(cmd, api.Do.ListTeamMembers.Row, []string{slug, team})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	members, err := every[api.TeamMember](s.t.Context(), c, path, "members", nil, 0)
+	var got []string
+	for _, member := range members {
+		got = append(got, member.UserName+" "+member.Role)
+	}
+	if err != nil || !slices.Equal(got, want) {
+		s.t.Errorf("team %s has %q, want %q: %v", team, got, want, err)
+	}
+}
+
+func (r reported) want(t *testing.T, kind string, want map[string]int) {
+	t.Helper()
+	if !maps.Equal(r.Counts[kind], want) {
+		t.Errorf("%s: %v, want %v\n%+v", kind, r.Counts[kind], want, r.Findings)
+	}
+}
+
+func (r reported) says(t *testing.T, where, why string) {
+	t.Helper()
+	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool { return f.Where == where && strings.Contains(f.Why, why) }) {
+		t.Errorf("nothing says %q of %s: %+v", why, where, r.Findings)
+	}
+}
+
+func TestImport_table(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme", "--domain", "acme.example", "--root-email", "root@acme.example")
+	file := writeFile(t, "users.csv", `User ID,E-Mail,First Name,Last Name,Active,Role,Teams,Tenant
+1,ann@acme.example,Ann,Lee,true,admin,Sales;Support,acme
+2,bob@acme.example,Bob,,true,user,Sales,acme
+3,cy@acme.example,Cy,,false,,,acme
+1.2E+11,dee@acme.example,Dee,,true,,,acme
+5,root@acme.example,,,true,,,acme
+6,eve@acme.example,Eve,,true,pilot,,acme
+7,fay@beta.example,Fay,,true,,,Beta Inc.
+`)
+	before := s.ledgerView()
+	tried := s.imports(1, file, "--dry-run")
+	if s.ledgerView().Seq() != before.Seq() {
+		t.Fatal("the dry run wrote")
+	}
+	did := s.imports(1, file)
+	if !slices.Equal(tried.Findings, did.Findings) || !maps.EqualFunc(tried.Counts, did.Counts, maps.Equal) {
+		t.Errorf("the dry run said\n%+v\nand the import\n%+v", tried, did)
+	}
+	did.want(t, "people", map[string]int{"created": 4, "refused": 2})
+	did.want(t, "teams", map[string]int{"created": 2})
+	did.says(t, "users.csv:5", "a spreadsheet has changed")
+	did.says(t, "users.csv:6", "root user's address")
+	did.says(t, "users.csv:7", "without a role")
+	did.says(t, "users.csv:8", "no such organization")
+	s.wantTeam("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
+	o, ann := s.imported("acme", "1")
+	if kind, _ := o.AccountKind("ann@acme.example"); ann.DisplayName != "Ann Lee" || kind != directory.AccountInvited {
+		t.Errorf("Ann is %+v, and cannot sign in with a mailed code", ann)
+	}
+	if grant, ok := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator}); !ok || grant.Role != directory.RoleAdministrator {
+		t.Error("Ann is no administrator")
+	}
+	if _, cy := s.imported("acme", "3"); cy.Active {
+		t.Error("Cy is active")
+	}
+	if s.ledgerView().MessageCount() != before.MessageCount() {
+		t.Error("somebody is mailed")
+	}
+
+	s.run("user", "delete", "acme", "bob@acme.example", "--yes")
+	s.run("user", "delete", "acme", "eve@acme.example", "--erase", "--yes")
+	before = s.ledgerView()
+	again := s.imports(1, file)
+	again.want(t, "people", map[string]int{"unchanged": 2, "refused": 4})
+	again.says(t, "users.csv:3", "was deleted here")
+	again.says(t, "users.csv:7", "was deleted here")
+	if s.ledgerView().Seq() != before.Seq() {
+		t.Error("the second run wrote")
+	}
+
+	s.imports(1, file, "--create-organizations").want(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
+	s.imported("beta-inc", "7")
+	s.imports(0, writeFile(t, "members.csv", "user_id;team;team_id;team_role\n1;Board;t9;admin\n"), "--organization", "acme")
+	s.wantTeam("acme", "Board", "ann@acme.example administrator")
+}
+
+func TestImport_goesOnAfterABreak(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	table := "id,email,team\n"
+	for i := range 520 {
+		table += fmt.Sprintf("%d,u%[1]d@acme.example,Team %d\n", i, i%3)
+	}
+	file, commands := writeFile(t, "users.csv", table), 0
+	s.ledger.Before(func(c command.Command) error {
+		if commands++; commands > 2 {
+			return errors.New("the disk is gone")
+		}
+		return nil
+	})
+	s.fails(1, "run it again to go on", "import", file, "--organization", "acme")
+	s.ledger.Before(nil)
+	report := s.imports(0, file, "--organization", "acme")
+	if people := report.Counts["people"]; people["unchanged"] == 0 || people["created"] == 0 {
+		t.Errorf("the second run did not go on: %v", people)
+	}
+	if o, _ := s.imported("acme", "519"); o.UserCount(directory.SourceInvited) != 520 || o.GrantCount() != 520 {
+		t.Errorf("%d people, %d memberships", o.UserCount(directory.SourceInvited), o.GrantCount())
+	}
+}
+
+// Somebody else takes an address between the draft and the commands.
+func TestImport_overtaken(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.ledger.Before(func(c command.Command) error {
+		s.ledger.Before(nil)
+		s.run("user", "invite", "acme", "bob@acme.example")
+		return nil
+	})
+	s.imports(0, writeFile(t, "users.csv", "id,email\n1,ann@acme.example\n2,bob@acme.example\n3,cy@acme.example\n"), "--organization", "acme")
+	s.imported("acme", "2")
+	if o, _ := s.imported("acme", "3"); o.UserCount(directory.SourceInvited) != 3 {
+		t.Errorf("%d people", o.UserCount(directory.SourceInvited))
+	}
+}
+
+// RoundTrip sends requests for the region's public address to its test server, and others to where they say.
+func (s *shell) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r = r.Clone(r.Context()); r.URL.Host == "us.example.com" {
+		server, _ := url.Parse(s.url)
+		r.Host, r.URL.Scheme, r.URL.Host = r.URL.Host, server.Scheme, server.Host
+	} else if r.URL.Hostname() != "127.0.0.1" {
+		return nil, fmt.Errorf("%s is not on loopback", r.URL.Host)
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+const (
+	annID = "0b6f1c1e-7a55-4c1d-9d0a-000000000001"
+	bobID = "0b6f1c1e-7a55-4c1d-9d0a-000000000002"
+)
+
+func keycloakExport(t *testing.T, issuer string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, content := range map[string]string{
+		"master-realm.json": `{"realm":"master","users":[{"username":"admin","enabled":true}]}`,
+		"saas-realm.json": `{"realm":"saas",
+			"groups":[{"id":"g1","name":"Eng","path":"/Eng","subGroups":[{"id":"g2","name":"Backend","path":"/Eng/Backend"}]}],
+			"identityProviders":[
+				{"alias":"acme-oidc","providerId":"oidc","enabled":true,"config":{"issuer":"` + issuer + `","clientId":"saas","clientSecret":"s3cret",
+					"clientAuthMethod":"client_secret_basic","kc.org.domain":"acme.example"}},
+				{"alias":"beta-oidc","providerId":"oidc","config":{"issuer":"` + issuer + `","clientId":"beta","clientSecret":"**********"}},
+				{"alias":"beta-saml","providerId":"saml","config":{}}],
+			"organizations":[
+				{"id":"o1","name":"Acme Inc.","alias":"acme","domains":[{"name":"acme.example"}],"identityProviders":[{"alias":"acme-oidc"}],
+					"members":[{"username":"ann"},{"username":"bob"}]},
+				{"id":"o2","name":"Beta","alias":"beta","identityProviders":[{"alias":"beta-oidc"},{"alias":"beta-saml"}],"members":[{"username":"bob"}]}]}`,
+		"saas-users-0.json": `{"realm":"saas","users":[
+			{"id":"` + annID + `","username":"ann","email":"ann@acme.example","enabled":true,"groups":["/Eng/Backend"],
+				"federatedIdentities":[{"identityProvider":"acme-oidc","userId":"sub-ann"}]},
+			{"id":"` + bobID + `","username":"bob","email":"bob@guest.example","enabled":true,"credentials":[{"type":"password"}]},
+			{"id":"x","username":"service-account-cron","enabled":true,"serviceAccountClientId":"cron"}]}`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func TestImport_keycloak(t *testing.T) {
+	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the provider has no TLS
+	provider, err := oidctest.New(oidctest.Config{
+		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}}, // only the link leads to her
+		Clients: []oidctest.Client{{ID: "saas", Secret: "s3cret"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(provider.Close)
+	dir := keycloakExport(t, provider.Issuer())
+	s.imports(1, dir, "--dry-run").want(t, "people", map[string]int{"created": 3})
+	if s.ledgerView().OrganizationCount() != 0 {
+		t.Fatal("the dry run made an organization")
+	}
+	report := s.imports(1, dir)
+	report.want(t, "connections", map[string]int{"created": 1, "refused": 1})
+	report.says(t, "saas-realm.json", "masked")
+	report.says(t, "saas-realm.json", "SAML")
+	report.says(t, "saas-users-0.json:#2", "passwords")
+	report.says(t, "saas-users-0.json:#3", "service accounts")
+	s.wantTeam("acme", "Eng/Backend", "ann@acme.example member")
+	acme, ann := s.imported("acme", annID)
+	_, bob := s.imported("acme", bobID)
+	if _, twin := s.imported("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID || acme.Record().ReferenceID != "o1" {
+		t.Errorf("the ids are %s, %s and %s", ann.ID, bob.ID, twin.ID)
+	}
+	if kind, _ := acme.AccountKind("ann@acme.example"); kind != directory.AccountNone || s.ledgerView().MessageCount() != 0 {
+		t.Error("Ann can go round her provider, or somebody is mailed")
+	}
+	seq := s.ledgerView().Seq()
+	if s.imports(1, dir); s.ledgerView().Seq() != seq {
+		t.Error("the second run wrote")
+	}
+
+	connection := slices.Collect(acme.Connections())[0]
+	provider.SetClient(oidctest.Client{ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)}})
+	page, trail, err := oidctest.NewBrowser(s).SignIn(t.Context(), "https://us.example.com/login/initiate/"+string(connection.ID)+"?iss="+url.QueryEscape(connection.Issuer), "ann.lee@acme.example", "pw")
+	if err != nil {
+		t.Fatal(err, trail)
+	}
+	defer page.Body.Close()
+	if acme, _ = s.imported("acme", annID); len(slices.Collect(acme.SessionsOf(ann.Number))) != 1 {
+		t.Fatalf("Ann is not signed in: %d at %v", page.StatusCode, trail)
+	}
+
+	// The identity provider provisions them later. It gets its own people, and no guests.
+	var token api.CreatedScimToken
+	s.json(&token, "token", "create", "acme")
+	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
+	if made := idp.call(201, "POST", "/Users", `{"userName":"alee","emails":[{"value":"Ann@acme.example"}]}`); made["id"] != annID {
+		t.Errorf("the provider got %v", made)
+	}
+	idp.call(409, "POST", "/Users", `{"userName":"bob@guest.example"}`)
+	if acme, ann = s.imported("acme", annID); ann.Source != directory.SourceSCIM || acme.UserCount(directory.SourceJIT) != 0 {
+		t.Errorf("Ann is %+v", ann)
+	}
+	s.wantTeam("acme", "Eng/Backend", "alee member")
+	s.run("user", "convert", "acme", "alee", "--to", "invited")
+	idp.call(409, "POST", "/Users", `{"userName":"alee"}`)
+}
+
+// identityProvider calls a SCIM endpoint as it was set up once.
+type identityProvider struct {
+	*shell
+	base, token string
+}
+
+func (p identityProvider) call(status int, method, path, body string) (answer map[string]any) {
+	p.t.Helper()
+	request, err := http.NewRequestWithContext(p.t.Context(), method, p.base+path, strings.NewReader(body))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	request.Header.Set("Authorization", "Bearer "+p.token)
+	response, err := p.RoundTrip(request)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(response.Body)
+	if response.StatusCode != status || len(text) > 0 && json.Unmarshal(text, &answer) != nil {
+		p.t.Fatalf("%s %s: %d, want %d: %s", method, p.base+path, response.StatusCode, status, text)
+	}
+	return answer
+}
+
+// valuesOf lists one attribute of each element of a list.
+func valuesOf(list any, attribute string) (all []string) {
+	elements, _ := list.([]any)
+	for _, element := range elements {
+		all = append(all, fmt.Sprint(element.(map[string]any)[attribute]))
+	}
+	return all
+}
+
+const (
+	savedUsers = `{"totalResults":3,"Resources":[
+		{"id":"1","userName":"ann@acme.example","externalId":"e1","active":true,"password":"never","title":"Pilot"},
+		{"id":4711,"userName":"bob@acme.example","shoeSize":44},
+		{"id":"auth0|7","userName":"cy@acme.example"}]}`
+	savedGroups = `{"totalResults":2,"Resources":[
+		{"id":"1","displayName":"Sales","members":[{"value":"1"},{"value":"auth0|7"}]},
+		{"id":"2","displayName":"All","members":[{"value":"1","type":"Group"}]}]}`
+	patchOf = `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[%s]}`
+)
+
+func TestImport_takesSCIMOver(t *testing.T) {
+	for _, path := range []string{"/scim/v2", "/api/v1/scim", "/scim/v2/customers/42", "/scim/v2/acme", ""} {
+		t.Run(path, func(t *testing.T) {
+			s := newShell(t)
+			s.run("org", "create", "acme", "--domain", "acme.example", "--scim", "off")
+			s.run("org", "create", "beta")
+			s.imports(0, writeFile(t, "users.csv", "id,email\nu-1,ann@acme.example\n"), "--organization", "acme")
+			_, before := s.imported("acme", "u-1")
+			args := []string{
+				writeFile(t, "groups.json", savedGroups), writeFile(t, "users.json", savedUsers), "--organization", "acme",
+				"--scim-path", "https://app.example" + path + "/", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"),
+			}
+			report := s.imports(0, args...)
+			report.want(t, "people", map[string]int{"created": 2, "completed": 1})
+			report.says(t, "users.json:#2", "shoeSize")
+			s.imports(0, writeFile(t, "beta.csv", "organization,scim_id,user_name,scim_token_sha256\n"+
+				fmt.Sprintf("beta,1,zoe@beta.example,%x\n", seal.HashToken("old-token-of-beta"))), "--scim-path", path+"/")
+			acme := identityProvider{s, "https://us.example.com" + path, "old-token-of-acme"}
+			goOn(t, acme)
+
+			if zoe := (identityProvider{s, acme.base, "old-token-of-beta"}).call(200, "GET", "/Users/1", ""); zoe["userName"] != "zoe@beta.example" {
+				t.Errorf("the other organization's user 1 is %v", zoe)
+			}
+			identityProvider{s, acme.base, "a-wrong-token"}.call(401, "GET", "/Users/1", "")
+			identityProvider{s, "https://us.example.com/other", acme.token}.call(401, "GET", "/Users/1", "")
+			var fresh api.CreatedScimToken
+			s.json(&fresh, "token", "create", "acme")
+			identityProvider{s, acme.base, string(fresh.Token)}.call(200, "GET", "/Users/1", "")
+			s.ledger.Cut(true)
+			acme.call(503, "GET", "/Users/1", "")
+			s.ledger.Cut(false)
+
+			o, ann := s.imported("acme", "u-1")
+			if ann.ID != before.ID || ann.Active {
+				t.Errorf("Ann is %+v", ann)
+			}
+			token := slices.Collect(o.TokensOf(directory.TokenBearer, ""))[0]
+			s.ledger.Must("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: o.Record().ID, ID: token.ID, At: token.Created}}})
+			seq := s.ledgerView().Seq()
+			if s.imports(1, args...); s.ledgerView().Seq() != seq {
+				t.Error("an import that came too late has undone what the identity provider did")
+			}
+		})
+	}
+}
+
+// goOn does what an identity provider does that knows nothing of the import.
+func goOn(t *testing.T, idp identityProvider) {
+	t.Helper()
+	want := func(got []string, want ...string) {
+		t.Helper()
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	idp.call(200, "GET", "/ServiceProviderConfig", "")
+	want(valuesOf(idp.call(200, "GET", "/Users", "")["Resources"], "id"), "1", "4711", "auth0|7")
+	want(valuesOf(idp.call(200, "GET", "/users/?attributes=userName&filter="+url.QueryEscape(`id eq "4711"`), "")["Resources"], "id"), "4711")
+	want(valuesOf(idp.call(200, "GET", "/Groups?filter="+url.QueryEscape(`members[value eq "auth0|7"]`), "")["Resources"], "id"), "1")
+	want(valuesOf(idp.call(200, "GET", "/Groups/2", "")["members"], "type"), "Group")
+	cy := idp.call(200, "GET", "/Users/auth0%7C7", "")
+	want(valuesOf(cy["groups"], "value"), "1", "2")
+	identityProvider{idp.shell, cy["meta"].(map[string]any)["location"].(string), idp.token}.call(200, "GET", "", "")
+
+	dee := idp.call(201, "POST", "/Users", `{"userName":"dee@acme.example"}`)["id"].(string)
+	sales := idp.call(200, "PATCH", "/Groups/1", fmt.Sprintf(patchOf,
+		`{"op":"remove","path":"members[value eq \"auth0|7\"]"},{"op":"add","path":"members","value":[{"value":"4711"},{"value":"`+dee+`"}]}`))
+	want(valuesOf(sales["members"], "value"), "1", "4711", dee)
+	want([]string{fmt.Sprint(idp.call(200, "PUT", "/Users/4711", `{"id":"4711","userName":"rob@acme.example"}`)["id"])}, "4711")
+	idp.call(200, "PATCH", "/Users/1", fmt.Sprintf(patchOf, `{"op":"replace","value":{"id":"1","active":false}}`))
+	idp.call(204, "DELETE", "/Users/auth0%7C7", "")
+	idp.call(404, "GET", "/Users/auth0%7C7", "")
+	idp.call(204, "DELETE", "/Groups/2", "")
+	idp.wantTeam("acme", "Sales", "rob@acme.example member", "dee@acme.example member")
+}
+
+func TestImport_usage(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.run("org", "create", "beta")
+	s.fails(2, "name the files", "import")
+	s.fails(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
+	s.fails(2, "addresses of its own", "import", "--organization", "acme", "--scim-path", "/api/v1/organizations/x")
+	s.fails(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
+	s.fails(1, "give --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
+	hash := strings.Repeat("ab", 32)
+	s.imports(0, "--organization", "acme", "--scim-token-sha256", hash)
+	s.imports(1, "--organization", "beta", "--scim-token-sha256", hash).says(t, "--organization", "another organization has this token")
+	out := squeezed(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"), "--organization", "acme"))
+	if !strings.Contains(out, "users.csv note columns that are not read: shoe") || !strings.Contains(out, "people 1 0 0") {
+		t.Errorf("the report is\n%s", out)
+	}
+}

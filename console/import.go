@@ -1,0 +1,180 @@
+package console
+
+import (
+	"context"
+	"encoding/hex"
+	"slices"
+	"time"
+
+	"domicile/console/importer"
+	"domicile/console/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// importPart takes in a part of what an organization had at another service. Rows that cannot come are in the answer. Errors: KindUnavailable.
+func (s *Service) importPart(ctx context.Context, at api.At, in api.ImportPart) (out api.ImportOutcomes, err error) {
+	err = ledger.UntilFresh(func() error {
+		view, err := s.Viewer.View(ctx, state.Confirmed())
+		if err != nil {
+			return err
+		}
+		if view.Level() < command.EighthLevel || s.deps.Resources == nil {
+			return directory.Unavailable(5*time.Second, nil, "the region imports once all of its nodes run this release")
+		}
+		draft := importer.NewDraft(view, s.deps.Try)
+		if out, err = s.on(draft).draftPart(ctx, at, draft, &in); err != nil || in.DryRun {
+			return err
+		}
+		return draft.Commit(ctx, s.Ledger, at.Actor)
+	})
+	return out, err
+}
+
+// on returns a console that reads and writes a draft in place of the ledger.
+func (s *Service) on(draft *importer.Draft) *Service {
+	deps := s.deps
+	deps.Proposer, deps.Viewer = draft, draft
+	return &Service{Ledger: ledger.Ledger{Proposer: draft, Viewer: draft}, deps: deps}
+}
+
+func (s *Service) draftPart(ctx context.Context, at api.At, draft *importer.Draft, in *api.ImportPart) (out api.ImportOutcomes, err error) {
+	out.Organization, err = draft.Row(func(row *api.ImportOutcome) error { return s.importOrganization(ctx, at, &in.Organization, row) })
+	if at.Organization = out.Organization.ID; err != nil || at.Organization == "" {
+		return out, err
+	}
+	out.Connections = make([]api.ImportOutcome, len(in.Connections))
+	for i := range in.Connections {
+		out.Connections[i], err = draft.Row(func(row *api.ImportOutcome) error { return s.importConnection(ctx, at, in.Connections[i], row) })
+		if err != nil {
+			return out, err
+		}
+	}
+	part := importer.Part{Draft: draft, Organization: directory.OrganizationID(at.Organization), Resources: s.deps.Resources, NewID: s.deps.NewID}
+	if err := part.Take(ctx, in, &out); err != nil || in.SCIM == nil {
+		return out, err
+	}
+	endpoint, err := draft.Row(func(row *api.ImportOutcome) error { return s.importEndpoint(ctx, at, in.SCIM, row) })
+	out.SCIM = &endpoint
+	return out, err
+}
+
+// importOrganization finds the organization that is meant, or makes it.
+func (s *Service) importOrganization(ctx context.Context, at api.At, in *api.ImportOrganization, row *api.ImportOutcome) error {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return err
+	}
+	if err := directory.ValidateReferenceID(in.ReferenceID); err != nil {
+		return err
+	}
+	switch meant := organizationsMeant(view, in); {
+	case len(meant) > 1:
+		return directory.Errorf(directory.KindConflict, "", "%q may mean %s or %s: name the organization by its id", in.KnownAs, meant[0].Slug, meant[1].Slug)
+	case len(meant) == 1:
+		row.ID, at.Organization = string(meant[0].ID), string(meant[0].ID)
+		if moving := view.Move(meant[0].ID).Refusal(); moving != nil {
+			return moving
+		}
+		if in.ReferenceID == "" || meant[0].ReferenceID != "" {
+			return nil
+		}
+		next := *meant[0]
+		next.ReferenceID = in.ReferenceID
+		return s.putOrganization(ctx, at, &next)
+	case in.New == nil:
+		return directory.Errorf(directory.KindNotFound, "", "there is no such organization")
+	}
+	made, err := s.createOrganization(ctx, at, api.NewOrganization{Slug: in.New.Slug, OrganizationFields: api.OrganizationFields{
+		Name: in.New.Name, Domains: in.New.Domains, Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
+	}})
+	row.Outcome, row.ID = api.ImportCreated, made.ID
+	return err
+}
+
+func (s *Service) putOrganization(ctx context.Context, at api.At, next *directory.Organization) error {
+	_, err := s.Propose(ctx, at, &command.UpdateOrganization{
+		ExpectVersion: next.Version, OrganizationFields: command.OrganizationFields(next.OrganizationFields),
+	})
+	return err
+}
+
+// organizationsMeant lists those that an import may mean. A name counts only where no id or slug fits.
+func organizationsMeant(view *state.View, in *api.ImportOrganization) []*directory.Organization {
+	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
+		return []*directory.Organization{o.Record()}
+	}
+	var exact, named []*directory.Organization
+	key := directory.Fold(in.KnownAs)
+	for o := range view.Organizations() {
+		switch org := o.Record(); {
+		case key == "" || in.ReferenceID != "" && org.ReferenceID != "":
+		case slices.Contains([]string{string(org.ID), org.Slug}, key) || org.ReferenceID == in.KnownAs:
+			exact = append(exact, org)
+		case directory.Fold(org.Name) == key:
+			named = append(named, org)
+		}
+	}
+	if len(exact) > 0 {
+		return exact
+	}
+	return named
+}
+
+func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewConnection, row *api.ImportOutcome) error {
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return err
+	}
+	if there, ok := importer.Connection(o, authorityOf(in.Issuer), in.ClientID); ok {
+		row.ID = string(there.ID)
+		return nil
+	}
+	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
+		return directory.Errorf(directory.KindInvalid, "client_secret", "its client secret is masked or missing: create the connection yourself, and import again")
+	}
+	made, err := s.putConnection(ctx, at, in)
+	row.Outcome, row.ID = api.ImportCreated, made.ID
+	row.Notes = []string{"it has a new redirect URI, which must be registered at the provider: see domicile connection get"}
+	return err
+}
+
+// importEndpoint takes over a SCIM endpoint. It is live already, so it does not wait for sign-in to be. The token comes last: it opens the endpoint.
+func (s *Service) importEndpoint(ctx context.Context, at api.At, in *api.ImportSCIM, row *api.ImportOutcome) error {
+	o, err := s.provisioned(ctx, at)
+	if err != nil {
+		return err
+	}
+	if next := *o.Record(); next.SCIM != directory.SCIMActive {
+		next.SCIM = directory.SCIMActive
+		if err := s.putOrganization(ctx, at, &next); err != nil {
+			return err
+		}
+	}
+	if in.Path != "" && in.Path != o.SCIMPath() {
+		if _, err := s.Propose(ctx, at, &command.PutSCIMPath{Path: in.Path}); err != nil {
+			return err
+		}
+	}
+	if in.TokenSHA256 == "" {
+		return nil
+	}
+	hash, err := hex.DecodeString(in.TokenSHA256)
+	if err != nil || len(hash) != len(directory.Hash{}) {
+		return directory.Errorf(directory.KindInvalid, "token_sha256", "token_sha256 must be 64 hex digits")
+	}
+	for token := range o.TokensOf(directory.TokenBearer, "") {
+		if token.Hash == directory.Hash(hash) {
+			row.ID = string(token.ID)
+			return nil
+		}
+	}
+	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
+	_, err = s.Propose(ctx, at, &command.CreateToken{Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}}})
+	if directory.KindOf(err) == directory.KindConflict {
+		return directory.Errorf(directory.KindConflict, "token_sha256", "another organization has this token, and the token is what tells them apart")
+	}
+	return err
+}

@@ -1,0 +1,219 @@
+package importer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// arrival is a person's row with what its resource says.
+type arrival struct {
+	*api.ImportPerson
+	command.UserFields // zero where the row has no resource
+}
+
+func (p *Part) person(in *api.ImportPerson, row *api.ImportOutcome) error {
+	a := &arrival{ImportPerson: in}
+	if len(in.Resource) > 0 {
+		var leftOut []string
+		var err error
+		if a.UserFields, leftOut, err = p.Resources.ReadUser(p.now(), in.Resource); err != nil {
+			return err
+		}
+		noteLeftOut(row, leftOut)
+	}
+	user, err := p.find(a)
+	if err == nil && user == nil {
+		row.Outcome = api.ImportCreated
+		user, err = p.create(a)
+	}
+	if err == nil && in.SCIMID != "" {
+		user, err = p.handOver(user, a)
+	}
+	if err != nil {
+		return err
+	}
+	row.ID = string(user.ID)
+	if err := p.refer(directory.OfUser, row.ID, in.ReferenceID); err != nil {
+		return err
+	}
+	compare(user, a, row)
+	p.join(user, in.In, row)
+	p.giveRoles(user, in.Roles, row)
+	p.link(user, in.Accounts, row)
+	return nil
+}
+
+// find finds who is here already: by one of the row's ids, else by name or address. nil: nobody.
+func (p *Part) find(a *arrival) (*directory.User, error) {
+	o := p.now()
+	provisioned, _ := o.BySCIMID(false, a.SCIMID)
+	referred, _ := o.ByReferenceID(directory.OfUser, a.ReferenceID)
+	for _, id := range []directory.ResourceID{provisioned, directory.ResourceID(referred), directory.ResourceID(a.ID), p.derivedID(a)} {
+		if user, ok := o.User(id); ok {
+			return user, nil
+		}
+		if o.Taken(id) || p.Draft.view.Erased(id) {
+			return nil, refuse("the person was deleted here")
+		}
+	}
+	if user, ok := o.UserByName(a.UserNameKey); ok || len(a.Emails) == 0 {
+		return user, nil
+	}
+	// An identity provider may have several users with one address.
+	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(a.Emails[0])), func(u *directory.User) bool {
+		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) || u.Email() != a.Emails[0]
+	})
+	switch {
+	case len(users) > 1:
+		return nil, refuse("several people here have this address")
+	case len(users) == 1:
+		return users[0], nil
+	case a.SCIMID == "" && p.deleted[a.Emails[0]]:
+		return nil, refuse("somebody with this address was deleted here")
+	}
+	return nil, nil
+}
+
+// derivedID is the same for a row in each run, so that who was erased does not come again. Empty: the row has no id to derive it from.
+func (p *Part) derivedID(a *arrival) directory.ResourceID {
+	switch {
+	case a.ReferenceID != "":
+		return directory.ResourceID(seal.IDOf("imported", string(p.Organization), a.ReferenceID))
+	case a.SCIMID != "":
+		return directory.ResourceID(seal.IDOf("imported by SCIM id", string(p.Organization), a.SCIMID))
+	}
+	return ""
+}
+
+var uuid = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// newID is the row's own id where applications can get that as sub: no two people of a region have the same.
+func (p *Part) newID(a *arrival) directory.ResourceID {
+	own := directory.ResourceID(a.ID)
+	free := uuid.MatchString(a.ID)
+	for o := range p.Draft.view.Organizations() {
+		if free = free && !o.Taken(own); !free {
+			return cmp.Or(p.derivedID(a), directory.ResourceID(p.NewID()))
+		}
+	}
+	return own
+}
+
+func (p *Part) create(a *arrival) (*directory.User, error) {
+	o := p.now()
+	made := &command.CreateUser{ID: p.newID(a), Source: directory.SourceInvited, UserFields: a.UserFields}
+	linked := slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool {
+		_, there := Connection(o, account.Issuer, account.ClientID)
+		return there || p.dryRun // an earlier request of the dry run has not made the connection
+	})
+	switch {
+	case a.UserName == "":
+		return nil, refuse("the person has no e-mail address, and nobody with this id is here")
+	case a.SCIMID != "":
+		made.Source = directory.SourceSCIM
+	case o.Record().AccountKind(a.UserNameKey) != directory.AccountNone:
+		return nil, refuse("this is the root user's address, or a break-glass address")
+	case a.ProviderOnly && linked:
+		made.Source = directory.SourceJIT
+	case directory.EmailDomain(a.UserName) == "" || !slices.Equal(a.Emails, []string{a.UserNameKey}):
+		return nil, refuse("the person could not sign in: their user name must be their one e-mail address")
+	}
+	err := p.must(made)
+	user, _ := p.now().User(made.ID)
+	return user, err
+}
+
+// handOver makes a user the identity provider's, by the id that it knows.
+func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, error) {
+	switch {
+	case user.Source == directory.SourceSCIM || p.now().SCIMID(user.ID) == a.SCIMID: // or an owner has taken them from it since
+	case user.Source == directory.SourceRoot:
+		return nil, refuse("this is the root user, whom SCIM never sees")
+	case a.UserName == "":
+		return nil, refuse("the person has no user name")
+	default:
+		if err := p.must(&command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: a.UserFields, Adopt: true}); err != nil {
+			return nil, err
+		}
+		user, _ = p.now().User(user.ID)
+	}
+	return user, p.identify(user.ID, a.SCIMID)
+}
+
+// compare tells where a person here differs from their row in what matters for access.
+func compare(user *directory.User, a *arrival, row *api.ImportOutcome) {
+	if a.ID != "" && a.ID != string(user.ID) {
+		note(row, "applications get a new sub: the id is no UUID, another organization has it, or the person was here before")
+	}
+	if a.UserName != "" && user.Active && !a.Active {
+		note(row, "the person is active here, and stays so")
+	}
+	if len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
+		note(row, "the person has another address here, and keeps it")
+	}
+}
+
+func (p *Part) join(user *directory.User, places []api.ImportPlace, row *api.ImportOutcome) {
+	for _, place := range places {
+		in, ok := p.placed(place, row)
+		if !ok {
+			continue
+		}
+		grant := command.Grant{User: user.ID, Team: in.id, Role: cmp.Or(directory.RoleID(place.Role), directory.RoleMember)}
+		if in.group != "" && user.Source == directory.SourceSCIM {
+			p.addMember(in.group, user.ID, row)
+			if grant.Override = true; grant.Role == directory.RoleMember { // another role ends with the membership
+				continue
+			}
+		}
+		p.give(user, grant, row, "a membership")
+	}
+}
+
+func (p *Part) giveRoles(user *directory.User, roles []string, row *api.ImportOutcome) {
+	for _, role := range roles {
+		if id := directory.RoleID(role); id != directory.RoleMember {
+			p.give(user, command.Grant{User: user.ID, Role: id}, row, "a role")
+		}
+	}
+}
+
+// give gives something by hand, unless the person has something about the same.
+func (p *Part) give(user *directory.User, grant command.Grant, row *api.ImportOutcome, what string) {
+	if _, has := p.now().Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role}); !has {
+		p.may(&command.ChangeGrants{Put: []command.Grant{grant}}, row, what)
+	}
+}
+
+// maxSubject is that of OpenID Connect Core §2.
+const maxSubject = 255
+
+func (p *Part) link(user *directory.User, accounts []api.ImportAccount, row *api.ImportOutcome) {
+	for _, account := range accounts {
+		switch connection, there := Connection(p.now(), account.Issuer, account.ClientID); {
+		case account.Subject == "" || len(account.Subject) > maxSubject:
+			note(row, "without a linked account: its subject must have 1 to %d characters", maxSubject)
+		case there:
+			p.may(&command.PutLink{Connection: connection.ID, Subject: account.Subject, User: user.ID}, row, "a linked account")
+		case !p.dryRun:
+			note(row, "without a linked account: the organization has no such connection")
+		}
+	}
+}
+
+// Connection finds an organization's connection by its client, and by its issuer as people write that down.
+func Connection(o *state.Organization, issuer, clientID string) (*directory.Connection, bool) {
+	for connection := range o.Connections() {
+		if _, err := directory.AdoptIssuer(issuer, connection.Issuer); err == nil && connection.ClientID == clientID {
+			return connection, true
+		}
+	}
+	return nil, false
+}

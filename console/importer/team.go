@@ -1,0 +1,127 @@
+package importer
+
+import (
+	"strings"
+
+	"domicile/console/access"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// team is what a row of the request's teams stands for here. Both are empty where it was refused.
+type team struct {
+	id    directory.TeamID
+	group directory.ResourceID // empty: it is no group of the identity provider's
+}
+
+func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
+	var fields command.GroupFields
+	if len(in.Resource) > 0 {
+		var leftOut []string
+		var err error
+		if fields, leftOut, err = p.Resources.ReadGroup(p.now(), in.Resource); err != nil {
+			return team{}, err
+		}
+		noteLeftOut(row, leftOut)
+	}
+	find := p.teamByHand
+	if in.SCIMID != "" {
+		find = p.group
+	}
+	found, err := find(in, &fields, row)
+	switch {
+	case err != nil:
+	case p.now().Has(directory.OfTeam, string(found.id)):
+		row.ID = string(found.id)
+		err = p.refer(directory.OfTeam, row.ID, in.ReferenceID)
+	case in.ReferenceID != "":
+		note(row, "without its reference id: by the organization's rules the group makes no team")
+	}
+	if err != nil {
+		return team{}, err
+	}
+	return found, nil
+}
+
+// teamByHand finds a team by its reference id or name, or makes it.
+func (p *Part) teamByHand(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
+	o := p.now()
+	if id, known := o.ByReferenceID(directory.OfTeam, in.ReferenceID); known {
+		if !o.Has(directory.OfTeam, id) {
+			return team{}, refuse("the team was deleted here")
+		}
+		return team{id: directory.TeamID(id)}, nil
+	}
+	if fields.DisplayName == "" {
+		return team{}, refuse("the team has no name, and none with its id is here")
+	}
+	for other := range access.Teams(o, fields.DisplayNameKey) {
+		if other.Key != fields.DisplayNameKey {
+			break
+		}
+		if other.Twin {
+			return team{}, refuse("several teams here have this name")
+		}
+		return team{id: other.ID}, nil
+	}
+	if err := directory.ValidateText("name", fields.DisplayName); err != nil {
+		return team{}, err
+	}
+	made := team{id: directory.TeamID(strings.ReplaceAll(p.NewID(), "-", ""))}
+	row.Outcome = api.ImportCreated
+	return made, p.must(&command.PutTeam{ID: made.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey})
+}
+
+// group finds a group of the identity provider's by its SCIM id or name, or makes it.
+func (p *Part) group(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
+	o := p.now()
+	id, known := o.BySCIMID(true, in.SCIMID)
+	for other := range o.GroupsByName(fields.DisplayNameKey) {
+		if !known && !other.ToldApart(fields.ExternalID) {
+			id, known = other.ID, true
+		}
+	}
+	if !known {
+		if fields.DisplayName == "" {
+			return team{}, refuse("the group has no name, and none with its SCIM id is here")
+		}
+		id, row.Outcome = directory.ResourceID(p.NewID()), api.ImportCreated
+		if err := p.must(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
+			return team{}, err
+		}
+	}
+	group, _ := p.now().Group(id)
+	return team{id: group.Team, group: id}, p.identify(id, in.SCIMID)
+}
+
+// placed finds the team of a membership.
+func (p *Part) placed(place api.ImportPlace, row *api.ImportOutcome) (team, bool) {
+	if place.Team < 0 || place.Team >= len(p.teams) || p.teams[place.Team] == (team{}) {
+		note(row, "without a membership: its team did not come")
+		return team{}, false
+	}
+	return p.teams[place.Team], true
+}
+
+// nest makes a group a member of others.
+func (p *Part) nest(member team, places []api.ImportPlace, row *api.ImportOutcome) {
+	for _, place := range places {
+		if in, ok := p.placed(place, row); ok && in.group != "" && member.group != "" {
+			p.addMember(in.group, member.group, row)
+		}
+	}
+}
+
+func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutcome) {
+	o := p.now()
+	in, _ := o.Number(group)
+	number, _ := o.Number(member)
+	switch {
+	case o.IsMember(in, number):
+	case p.begun:
+		note(row, "without a membership: the identity provider calls here already, and decides who is in its groups")
+	default:
+		p.may(&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member}}, row, "a membership")
+	}
+}

@@ -1,0 +1,16 @@
+package record
+
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+func Imported(f wire.Fields, i *directory.Imported) {
+	wire.Text(f, &i.Organization)
+	wire.Text(f, &i.ID)
+	f.Bool(&i.Group)
+	wire.Text(f, &i.SCIMID)
+	f.Bool(&i.Waits)
+}
+
+func SCIMPath(f wire.Fields, p *directory.SCIMPath) { wire.Text(f, &p.Path) }

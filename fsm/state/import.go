@@ -1,0 +1,111 @@
+package state
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/record"
+)
+
+var (
+	// Imports are the users and groups that came from another service. A user's record stays for as long as the user may be restored.
+	Imports = declare(table[*directory.Imported]{
+		frame: frameImported, fields: record.Imported,
+		order:        lessImported,
+		indexes:      []*index[*directory.Imported]{importsOfRegion, importsBySCIMID},
+		organization: func(i *directory.Imported) directory.OrganizationID { return i.Organization },
+	})
+	importsOfRegion = &index[*directory.Imported]{spans: true, less: lessImported}
+	importsBySCIMID = &index[*directory.Imported]{
+		only: func(i *directory.Imported) bool { return i.SCIMID != "" },
+		less: func(a, b *directory.Imported) bool {
+			return a.SCIMID < b.SCIMID || a.SCIMID == b.SCIMID && !a.Group && b.Group
+		},
+	}
+
+	// SCIMPaths has one record for an organization, or none.
+	SCIMPaths = declare(table[*directory.SCIMPath]{
+		frame: frameSCIMPath, fields: record.SCIMPath,
+		order: func(_, _ *directory.SCIMPath) bool { return false },
+	})
+)
+
+func lessImported(a, b *directory.Imported) bool { return a.ID < b.ID }
+
+// ImportedAnywhere reports whether a user or group of any organization came with this id.
+func (t *tables) ImportedAnywhere(id directory.ResourceID) bool {
+	_, ok := Imports.by(t, importsOfRegion).Get(&directory.Imported{ID: id})
+	return ok
+}
+
+// Imported finds what is kept of a user or group that came from another service.
+func (o *Organization) Imported(id directory.ResourceID) (*directory.Imported, bool) {
+	if Imports.Count(o) == 0 {
+		return nil, false
+	}
+	return Imports.get(o, &directory.Imported{ID: id})
+}
+
+// SCIMID returns the id by which the identity provider knows a user or group.
+func (o *Organization) SCIMID(id directory.ResourceID) string {
+	if Imports.by(o, importsBySCIMID).Len() > 0 {
+		if imported, ok := o.Imported(id); ok && imported.SCIMID != "" {
+			return imported.SCIMID
+		}
+	}
+	return string(id)
+}
+
+// BySCIMID finds the user, or the group, that had an id at the service before. The user may be a deleted one.
+func (o *Organization) BySCIMID(group bool, scimID string) (directory.ResourceID, bool) {
+	if ids := Imports.by(o, importsBySCIMID); ids.Len() > 0 {
+		if imported, ok := ids.Get(&directory.Imported{Group: group, SCIMID: scimID}); ok {
+			return imported.ID, true
+		}
+	}
+	return "", false
+}
+
+// SCIMPath returns the base path of the service before; empty: there is none.
+func (o *Organization) SCIMPath() string {
+	if kept, ok := SCIMPaths.first(o); ok {
+		return kept.Path
+	}
+	return ""
+}
+
+// Awaited finds the imported person whom the identity provider means by a folded user name or primary address. The provider speaks for the
+// organization's own addresses only: it does not get the account of a guest.
+func (o *Organization) Awaited(name string, addresses []string) (*directory.User, bool) {
+	if Imports.Count(o) == 0 {
+		return nil, false
+	}
+	var users []*directory.User
+	if user, ok := o.UserByName(name); ok {
+		users = append(users, user)
+	}
+	users = slices.AppendSeq(users, o.UsersByEmail(name))
+	if len(addresses) > 0 {
+		users = slices.AppendSeq(users, o.UsersByEmail(addresses[0]))
+	}
+	for _, user := range users {
+		own := user.Email() == "" || slices.Contains(o.record.Domains, directory.EmailDomain(user.Email()))
+		if imported, ok := o.Imported(user.ID); ok && imported.Waits && own {
+			return user, true
+		}
+	}
+	return nil, false
+}
+
+// forgetImport drops what is kept of a user or group that is gone for good.
+func (o *Organization) forgetImport(id directory.ResourceID) {
+	if imported, ok := o.Imported(id); ok {
+		Imports.Delete(o, imported)
+	}
+}
+
+func (c *checker) imports(o *Organization) {
+	for imported := range Imports.all(o) {
+		c.holds(o.Taken(imported.ID), "%s was imported and is not there", imported.ID)
+	}
+}

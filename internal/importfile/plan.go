@@ -1,0 +1,302 @@
+package importfile
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/textfile"
+)
+
+// File is the content of a file, and what to call it.
+type File struct {
+	Name    string
+	Content []byte
+}
+
+// Options are what the files do not say.
+type Options struct {
+	Organization        string            // of rows that name none
+	CreateOrganizations bool              // that the rows of a table name
+	Columns             map[string]string // the header of a field, where it has no usual one; empty: the field is not read
+	Realm               string            // of an export with several
+	SCIMReferences      bool              // the ids in SCIM lists are the SaaS's own
+	SCIM                api.ImportSCIM    // the path of all organizations that name none; the token of Organization
+}
+
+// Plan is what the files have.
+type Plan struct {
+	Organizations []*Organization
+	Findings      []Finding
+
+	options Options
+	known   map[string]*Organization
+	slugs   map[string]bool
+}
+
+// Source says where something stands in the files, and what it is called there.
+type Source struct {
+	Where string `json:"where"`
+	What  string `json:"what"`
+}
+
+// Finding is something that does not come.
+type Finding struct {
+	Source
+	Refused bool   `json:"refused"` // the row; otherwise a part of it, or what never comes
+	Why     string `json:"why"`
+}
+
+// Organization is what one organization brings.
+type Organization struct {
+	Source
+	api.ImportOrganization
+	Connections []*Connection
+	Teams       []*Team
+	People      []*Person
+	SCIM        api.ImportSCIM
+
+	teams  map[key]int // positions in Teams
+	people map[key]*Person
+}
+
+// Connection is one to an identity provider.
+type Connection struct {
+	Source
+	api.NewConnection
+}
+
+// Team is a team or group. Its places count in Organization.Teams.
+type Team struct {
+	Source
+	api.ImportTeam
+	name string // folded
+}
+
+// Person is a person. Their places count in Organization.Teams.
+type Person struct {
+	Source
+	api.ImportPerson
+	name     string // the folded user name
+	inactive bool
+}
+
+// key is one of the things that two rows of the same team or person have in common.
+type key struct{ field, value string }
+
+// Read reads files of any of the formats, which it tells by their content. The error is about a file that cannot be read at all.
+func Read(files []File, options Options) (*Plan, error) {
+	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool)}
+	var realms keycloak
+	var lists scimLists
+	for _, file := range files {
+		text, err := p.decode(file)
+		if err != nil {
+			return nil, fmt.Errorf("%s %w", file.Name, err)
+		}
+		if first := bytes.TrimSpace(text); len(first) > 0 && (first[0] == '{' || first[0] == '[') {
+			err = readJSON(file.Name, text, &realms, &lists)
+		} else {
+			err = p.readTable(file.Name, text)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file.Name, err)
+		}
+	}
+	if err := errors.Join(realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// readJSON reads one document, a list of them, or several in a row, as pages are saved one after the other.
+func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	for decoder.More() {
+		var value json.RawMessage
+		if err := decoder.Decode(&value); err != nil {
+			return cmp.Or(textfile.CheckJSON(text), err)
+		}
+		documents := []json.RawMessage{value}
+		if value[0] == '[' {
+			if err := json.Unmarshal(value, &documents); err != nil {
+				return err
+			}
+		}
+		for _, document := range documents {
+			var kind struct{ Realm string }
+			var err error
+			if _ = json.Unmarshal(document, &kind); kind.Realm != "" {
+				err = realms.read(name, document)
+			} else {
+				err = lists.read(name, document)
+			}
+			if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+				return fmt.Errorf("%s must not be a JSON %s", cmp.Or(wrong.Field, "a document"), wrong.Value)
+			} else if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p *Plan) refuse(at Source, why error) {
+	p.Findings = append(p.Findings, Finding{at, true, why.Error()})
+}
+
+func (p *Plan) leaveOut(at Source, why string) {
+	p.Findings = append(p.Findings, Finding{at, false, why})
+}
+
+var errNoOrganization = errors.New("it belongs to no organization: give --organization")
+
+// usual returns the organization of rows that name none.
+func (p *Plan) usual() (*Organization, error) {
+	if p.options.Organization == "" {
+		return nil, errNoOrganization
+	}
+	return p.organization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
+}
+
+// organization returns the one that is meant, which is new if no row has named it before.
+func (p *Plan) organization(where string, named api.ImportOrganization) *Organization {
+	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
+	if o := p.known[byID]; o != nil && named.ReferenceID != "" {
+		return o
+	}
+	if o := p.known[byName]; o != nil && named.KnownAs != "" && (named.ReferenceID == "" || o.ReferenceID == "") {
+		o.ReferenceID, o.New, p.known[byID] = cmp.Or(o.ReferenceID, named.ReferenceID), cmp.Or(o.New, named.New), o
+		return o
+	}
+	o := &Organization{
+		Source: Source{where, cmp.Or(named.KnownAs, named.ReferenceID)}, ImportOrganization: named, teams: make(map[key]int), people: make(map[key]*Person),
+	}
+	if made := o.New; made != nil {
+		for slug, n := made.Slug, 2; p.slugs[made.Slug]; n++ {
+			made.Slug = fmt.Sprint(slug, "-", n)
+		}
+		p.slugs[made.Slug] = true
+	}
+	p.Organizations, p.known[byID], p.known[byName] = append(p.Organizations, o), o, o
+	return o
+}
+
+// addEndpoint gives the organizations what the options say of SCIM.
+func (p *Plan) addEndpoint() error {
+	given := p.options.SCIM
+	if given.TokenSHA256 != "" || given.Path != "" && len(p.Organizations) == 0 {
+		o, err := p.usual()
+		if err != nil {
+			return errors.New("a SCIM endpoint belongs to one organization: give --organization")
+		}
+		o.SCIM.TokenSHA256 = given.TokenSHA256
+		o.SCIM.Path = cmp.Or(o.SCIM.Path, given.Path)
+	}
+	for _, o := range p.Organizations {
+		if o.SCIM.TokenSHA256 != "" || len(p.Organizations) == 1 {
+			o.SCIM.Path = cmp.Or(o.SCIM.Path, given.Path)
+		}
+	}
+	return nil
+}
+
+// maxResource is what the service keeps of one user or group, in bytes.
+const maxResource = 256 << 10
+
+var errTooLarge = fmt.Errorf("it has more than %d KiB", maxResource>>10)
+
+func keysOf(referenceID, scimID, name string) (keys []key) {
+	for _, k := range []key{{"id", referenceID}, {"SCIM id", scimID}, {"name", name}} {
+		if k.value != "" {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// addPerson adds a person, or completes the one that an earlier row is about.
+func (o *Organization) addPerson(next *Person) (*Person, error) {
+	if len(next.Resource) > maxResource {
+		return nil, errTooLarge
+	}
+	keys := keysOf(next.ReferenceID, next.SCIMID, next.name)
+	var same *Person
+	for _, k := range keys {
+		other := o.people[k]
+		switch {
+		case other == nil:
+		case differ(other.ReferenceID, next.ReferenceID) || differ(other.SCIMID, next.SCIMID) || same != nil && same != other:
+			return nil, fmt.Errorf("%s has the same %s and another id", other.Where, strings.Replace(k.field, "name", "address", 1))
+		case differ(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
+			return nil, fmt.Errorf("%s has the same id and another address", other.Where)
+		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
+			return nil, fmt.Errorf("%s is the same person, and only one of the two is active", other.Where)
+		default:
+			same = other
+		}
+	}
+	switch {
+	case same == nil:
+		same, o.People = next, append(o.People, next)
+	case next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != ""): // the identity provider's word counts
+		same.Source, same.Resource, same.name, same.inactive = next.Source, next.Resource, next.name, next.inactive
+	}
+	same.ID, same.ReferenceID, same.SCIMID = cmp.Or(same.ID, next.ID), cmp.Or(same.ReferenceID, next.ReferenceID), cmp.Or(same.SCIMID, next.SCIMID)
+	for _, k := range keys {
+		o.people[k] = same
+	}
+	return same, nil
+}
+
+// addTeam is addPerson for a team, and returns its position. Only groups of the identity provider may share a name.
+func (o *Organization) addTeam(next *Team) (int, error) {
+	if len(next.Resource) > maxResource {
+		return 0, errTooLarge
+	}
+	keys, at := keysOf(next.ReferenceID, next.SCIMID, next.name), len(o.Teams)
+	for _, k := range keys {
+		i, known := o.teams[k]
+		if !known || k.field == "name" && differ(o.Teams[i].SCIMID, next.SCIMID) {
+			continue
+		}
+		if other := o.Teams[i]; differ(other.ReferenceID, next.ReferenceID) || differ(other.SCIMID, next.SCIMID) {
+			return 0, fmt.Errorf("the team of %s has the same %s and another id", other.Where, k.field)
+		}
+		at = i
+		break
+	}
+	if at == len(o.Teams) {
+		o.Teams = append(o.Teams, next)
+	}
+	same := o.Teams[at]
+	if next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != "") {
+		same.Source, same.Resource, same.name = next.Source, next.Resource, next.name
+	}
+	same.ReferenceID, same.SCIMID = cmp.Or(same.ReferenceID, next.ReferenceID), cmp.Or(same.SCIMID, next.SCIMID)
+	for _, k := range keys {
+		o.teams[k] = at
+	}
+	return at, nil
+}
+
+// addConnection adds one, unless an earlier row has.
+func (o *Organization) addConnection(next *Connection) {
+	for _, other := range o.Connections {
+		if other.Issuer == next.Issuer && other.ClientID == next.ClientID {
+			other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
+			return
+		}
+	}
+	// The API takes neither null for a list nor an empty choice.
+	next.Scopes, next.ACRValues, next.Domains = append([]string{}, next.Scopes...), []string{}, append([]string{}, next.Domains...)
+	next.AuthMethod, next.ResponseMode = cmp.Or(next.AuthMethod, string(directory.AuthBasic)), "query"
+	o.Connections = append(o.Connections, next)
+}

@@ -1,0 +1,209 @@
+package importfile
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"domicile/internal/api"
+)
+
+func read(t *testing.T, options Options, contents ...string) *Plan {
+	t.Helper()
+	p, err := tryRead(options, contents...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func tryRead(options Options, contents ...string) (*Plan, error) {
+	var files []File
+	for _, content := range contents {
+		files = append(files, File{"f", []byte(content)})
+	}
+	return Read(files, options)
+}
+
+var acme = Options{Organization: "acme"}
+
+// requests returns all that would be sent.
+func requests(p *Plan) string {
+	var parts []api.ImportPart
+	for _, o := range p.Organizations {
+		for part := range o.Parts() {
+			parts = append(parts, part.ImportPart)
+		}
+	}
+	text, _ := json.Marshal(parts)
+	return string(text)
+}
+
+func inUTF16(text string) string {
+	out := []byte{0xFF, 0xFE}
+	for _, unit := range utf16.Encode([]rune(text)) {
+		out = append(out, byte(unit), byte(unit>>8))
+	}
+	return string(out)
+}
+
+func TestTable_asSpreadsheetsSaveIt(t *testing.T) {
+	const clean = "id,email,name,active,teams\n007,zoe@acme.example,Zoë Müller,true,A|B\n8,bob@acme.example,Bob,false,\n"
+	want := requests(read(t, acme, clean))
+	if !strings.Contains(want, `"reference_id":"007"`) || !strings.Contains(want, `"displayName":"Zoë Müller"`) || !strings.Contains(want, `"active":false`) {
+		t.Fatal(want)
+	}
+	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(clean) }
+	for name, variant := range map[string]string{
+		"mark":            "\ufeff" + with("\n", "\r\n"),
+		"UTF-16 and tabs": inUTF16(with(",", "\t")),
+		"Windows-1252":    with("ë", "\xeb", "ü", "\xfc"),
+		"semicolons":      with(",", ";", "true", "WAHR", "false", "FALSCH", "|", ","),
+		"sep":             "sep=;\r\n" + with(",", ";"),
+		"old Mac":         with("\n", "\r"),
+		"title":           "Users of Acme,,,\n,,,\n" + clean + ",,,,\n\n",
+		"headers":         with("id,email,name,active,teams", `"User-ID", E-Mail Address ,Full_Name,IS ACTIVE,Groups`),
+		"text":            with("007", `"=""007"""`, "8,", "'8,"),
+		"PostgreSQL":      with("true", "t", "false,", `f,\N`, "A|B", `"{A,""B""}"`),
+		"joined":          with("A|B\n", "A\n007,ZOE@acme.example,Zoë Müller,true,B\n"),
+		"two pages":       with("8,", "id,email,name,active,teams\n8,"),
+	} {
+		if got := requests(read(t, acme, variant)); got != want {
+			t.Errorf("%s:\n%s\nwant\n%s", name, got, want)
+		}
+	}
+	chosen := Options{Organization: "acme", Columns: map[string]string{"email": "Contact", "title": ""}}
+	if got := requests(read(t, chosen, with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
+		t.Errorf("chosen columns:\n%s", got)
+	}
+}
+
+func TestTable_refusedRows(t *testing.T) {
+	for row, why := range map[string]string{
+		"1.2E+11,b@a.example,1":           "a spreadsheet has changed",
+		`"1,23457E+17",b@a.example,1`:     "a spreadsheet has changed",
+		`"4,711",b@a.example,1`:           "a spreadsheet has changed",
+		"4711.0,b@a.example,1":            "a spreadsheet has changed",
+		"1,b@a.example,1":                 "f:2 has the same id and another address",
+		"2,A@a.example,1":                 "f:2 has the same address and another id",
+		"1,a@a.example,0":                 "only one of the two is active",
+		"2,nobody,1":                      "not an e-mail address",
+		"2,b@a.example;c@a.example,1":     "several",
+		"2,b@a.example,perhaps":           "true or false",
+		"2,b@a.example":                   "true or false",
+		"2,Lee, Bob,b@a.example,1":        "more cells",
+		`2,b"b@a.example,1`:               "quotation mark",
+		strings.Repeat("x", 129) + ",,1,": "at most 128",
+	} {
+		p := read(t, acme, "id,email,active\n1,a@a.example,1\n"+row+"\n")
+		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Where != "f:3" || !strings.Contains(p.Findings[0].Why, why) ||
+			len(p.Organizations[0].People) != 1 {
+			t.Errorf("%s: %+v, want %q", row, p.Findings, why)
+		}
+	}
+}
+
+func TestRead_refusedFiles(t *testing.T) {
+	for content, why := range map[string]string{
+		"":                                    "no header",
+		"a@a.example,Ann\n":                   "no header",
+		"id,name\n1,Sales\n":                  "no column email",
+		"id,user_id,email\n":                  "--column id=HEADER",
+		"PK\x03\x04\x00":                      "save the sheet as CSV",
+		"email,name\na@a.example,\"Ann\nb@a.": "line 2 has a quotation mark",
+		`{"realm":"a",`:                       "f: ",
+		`{"realm":"a","users":7}`:             "must not be a JSON number",
+		`[{"realm":"a"},{"realm":"b"}]`:       "--realm",
+		`{"users":[]}`:                        "neither",
+		`{"totalResults":2,"Resources":[{"id":"1","userName":"a"}]}`: "1 users of 2",
+	} {
+		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), why) {
+			t.Errorf("%q: %v, want %q", content, err, why)
+		}
+	}
+}
+
+const (
+	someRealm = `{"realm":"a","groups":[{"id":"g","name":"A/B","path":"/A~/B"}],
+		"identityProviders":[{"alias":"k","providerId":"keycloak-oidc","config":{"tokenUrl":"https://k.example/realms/k/protocol/openid-connect/token",
+			"clientId":"c","clientSecret":"${vault.k}","defaultScope":"openid groups"}},{"alias":"hub","providerId":"github"}],
+		"organizations":[{"id":"o","alias":"Büro_1","members":[{"username":"Ann","groups":["own"]}],"groups":[{"id":"own","name":"Board"}],
+			"identityProviders":[{"alias":"k"}]}],
+		"users":[{"id":"1","username":"ann","enabled":true,"groups":["/A~/B"],"attributes":{"locale":["de"]},"credentials":[{"secretData":"hush"}],
+			"federatedIdentities":[{"identityProvider":"k","userId":"s"}]},{"id":"2","username":"bob"}]}`
+	someList = `{"totalResults":2,"Resources":[{"id":1,"userName":"a","Password":"hush","groups":[{"value":"1"}]}]}
+		{"totalResults":2,"startIndex":2,"Resources":[{"id":"a/b","userName":"b"}]} [{"id":"1","displayName":"G"}]`
+)
+
+func TestKeycloak(t *testing.T) {
+	p := read(t, Options{}, someRealm)
+	o, sent := p.Organizations[0], requests(p)
+	if c := o.Connections[0]; o.New.Slug != "buro-1" || c.Issuer != "https://k.example/realms/k" || c.ClientSecret != "" || fmt.Sprint(c.Scopes) != "[groups]" {
+		t.Errorf("%+v with %+v", o.New, c)
+	}
+	if len(o.People) != 1 || len(o.People[0].In) != 2 || !o.People[0].ProviderOnly || !strings.Contains(sent, `"locale":"de"`) || strings.Contains(sent, "hush") {
+		t.Error(sent)
+	}
+	if told := fmt.Sprint(p.Findings); !strings.Contains(told, "github") || !strings.Contains(told, "bob} true it belongs to no organization") {
+		t.Error(told)
+	}
+}
+
+func TestSCIMLists(t *testing.T) {
+	p := read(t, Options{Organization: "acme", SCIMReferences: true}, someList)
+	if sent := requests(p); !strings.Contains(sent, `{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
+		t.Error(sent)
+	}
+	if len(p.Findings) != 1 || p.Findings[0].Where != "f:#2" {
+		t.Errorf("%+v", p.Findings)
+	}
+}
+
+func TestParts_bounded(t *testing.T) {
+	table := new(strings.Builder)
+	table.WriteString("id,email,team\n")
+	for i := range 3000 {
+		fmt.Fprintf(table, "0,u0@a.example,T%d\n%d,u%[2]d@a.example,T%[1]d\n", i, i+1)
+	}
+	places := 0
+	for part := range read(t, acme, table.String()).Organizations[0].Parts() {
+		if body, _ := json.Marshal(part.ImportPart); len(body) > 1<<20 || len(part.People) > 500 || len(part.Teams) > 2000 {
+			t.Fatalf("%d bytes, %d people, %d teams", len(body), len(part.People), len(part.Teams))
+		}
+		for _, person := range part.People {
+			places += len(person.In)
+		}
+	}
+	if places != 6000 {
+		t.Errorf("%d memberships", places)
+	}
+}
+
+// FuzzRead has seeds of all formats: whatever is read can be sent, and names teams that its part has.
+func FuzzRead(f *testing.F) {
+	for _, seed := range []string{someRealm, someList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", inUTF16("email\ta\n")} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, content string) {
+		p, err := tryRead(Options{Organization: "acme", CreateOrganizations: true}, content)
+		if err != nil {
+			return
+		}
+		for _, o := range p.Organizations {
+			for part := range o.Parts() {
+				if _, err := json.Marshal(part.ImportPart); err != nil {
+					t.Fatal(err)
+				}
+				for _, person := range part.People {
+					for _, place := range person.In {
+						if place.Team >= len(part.Teams) {
+							t.Fatalf("team %d of %d", place.Team, len(part.Teams))
+						}
+					}
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,87 @@
+package importfile
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+const (
+	userSchema       = "urn:ietf:params:scim:schemas:core:2.0:User"
+	groupSchema      = "urn:ietf:params:scim:schemas:core:2.0:Group"
+	enterpriseSchema = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
+)
+
+// profile is what a file that is no SCIM says of a person.
+type profile struct {
+	userName, externalID, email                      string
+	name, givenName, familyName                      string
+	title, locale, timeZone                          string
+	department, division, costCenter, employeeNumber string
+	inactive                                         bool
+}
+
+type object = map[string]any
+
+// person returns one with the profile as a SCIM User. Without a user name and an address it has none, and stands for somebody who is there.
+func (f *profile) person(at Source, ids api.ImportPerson) *Person {
+	userName := cmp.Or(f.userName, f.email)
+	p := &Person{Source: at, ImportPerson: ids, name: directory.Fold(userName), inactive: f.inactive}
+	if userName == "" {
+		return p
+	}
+	user := filled("userName", userName, "externalId", f.externalID, "displayName", f.name, "title", f.title, "locale", f.locale, "timezone", f.timeZone)
+	user["schemas"], user["active"] = []string{userSchema}, !f.inactive
+	if f.email != "" {
+		user["emails"] = []object{{"value": f.email, "type": "work", "primary": true}}
+	}
+	if name := filled("givenName", f.givenName, "familyName", f.familyName); len(name) > 0 {
+		user["name"] = name
+	}
+	work := filled("department", f.department, "division", f.division, "costCenter", f.costCenter, "employeeNumber", f.employeeNumber)
+	if len(work) > 0 {
+		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, work
+	}
+	p.Resource, _ = json.Marshal(user) // texts always marshal
+	return p
+}
+
+// filled makes an object of names and values, without those that are empty.
+func filled(pairs ...string) object {
+	o := make(object)
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			o[pairs[i]] = pairs[i+1]
+		}
+	}
+	return o
+}
+
+// teamNamed returns one with the name as a SCIM Group. Without a name it stands for one that is there.
+func teamNamed(where, name string, ids api.ImportTeam) *Team {
+	t := &Team{Source: Source{where, cmp.Or(name, ids.ReferenceID, ids.SCIMID)}, ImportTeam: ids, name: directory.Fold(name)}
+	if name != "" {
+		t.Resource, _ = json.Marshal(object{"schemas": []string{groupSchema}, "displayName": name}) // texts always marshal
+	}
+	return t
+}
+
+// slugOf makes a short name of a name.
+func slugOf(name string) string {
+	const most = 55 // leaves room for a number
+	plain := strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return r
+	}, norm.NFD.String(directory.Fold(name)))
+	words := strings.FieldsFunc(plain, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+	slug := strings.Join(words, "-")
+	return strings.TrimSuffix(slug[:min(len(slug), most)], "-")
+}

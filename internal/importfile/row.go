@@ -1,0 +1,232 @@
+package importfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/text"
+)
+
+func (r *row) source() Source {
+	return Source{r.where, directory.Cut(cmp.Or(r.get("email"), r.get("user_name"), r.get("id"), r.get("team"), r.get("organization")), 254)}
+}
+
+// name returns a field that people read, in one line.
+func (r *row) name(field string) string {
+	name, _ := text.Name(strings.Join(strings.Fields(r.get(field)), " "))
+	return name
+}
+
+// reformatted are numbers as spreadsheets show them: 1.2E+11, 1,234,567, 4711.0.
+var reformatted = regexp.MustCompile(`^(\d([.,]\d+)?[eE]\+\d+|\d{1,3}([., '’\x{a0}\x{202f}]\d{3})+([.,]0+)?|\d+[.,]0+)$`)
+
+// checkIDs refuses ids that are not what the database has: they would lead to somebody else's row.
+func (r *row) checkIDs() error {
+	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
+		if id := r.get(field); reformatted.MatchString(id) {
+			return fmt.Errorf("%s %s is a number that a spreadsheet has changed: export again, and keep the column as text", field, id)
+		}
+	}
+	for _, field := range []string{"id", "team_id", "organization_id"} {
+		if err := directory.ValidateReferenceID(r.get(field)); err != nil {
+			return fmt.Errorf("%s must have at most %d characters, and no spaces", field, directory.MaxReferenceID)
+		}
+	}
+	return nil
+}
+
+// addRow adds what a row says: of an organization, its connection, a person, teams, and that the person is in these.
+func (p *Plan) addRow(r *row) error {
+	if err := r.checkIDs(); err != nil {
+		return err
+	}
+	if isSet(r.get("deleted")) {
+		p.leaveOut(r.source(), "rows that are marked as deleted do not come")
+		return nil
+	}
+	person, err := r.person()
+	if err != nil {
+		return err
+	}
+	o, err := p.organizationOf(r)
+	if err == nil {
+		err = r.addEndpoint(o)
+	}
+	if err != nil {
+		return err
+	}
+	account := api.ImportAccount{Issuer: r.get("issuer"), ClientID: r.get("client_id"), Subject: r.get("subject")}
+	if account.Issuer != "" {
+		o.addConnection(&Connection{Source{r.where, account.Issuer}, api.NewConnection{
+			Registration: api.Registration{Issuer: account.Issuer, ClientID: account.ClientID}, ClientSecret: api.Secret(r.get("client_secret")),
+		}})
+	}
+	if person != nil {
+		if person, err = o.addPerson(person); err != nil {
+			return err
+		}
+		for _, role := range list(r.get("role")) {
+			person.Roles = appendNew(person.Roles, roleOf(role))
+		}
+		if account.Issuer != "" && account.Subject != "" {
+			person.Accounts, person.ProviderOnly = appendNew(person.Accounts, account), true
+		}
+	}
+	p.addTeams(r, o, person)
+	return nil
+}
+
+func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
+	var teams []*Team
+	if ids := (api.ImportTeam{ReferenceID: r.get("team_id"), SCIMID: r.get("team_scim_id")}); r.name("team")+ids.ReferenceID+ids.SCIMID != "" {
+		teams = append(teams, teamNamed(r.where, r.name("team"), ids))
+	}
+	for _, name := range list(r.get("teams")) {
+		teams = append(teams, teamNamed(r.where, name, api.ImportTeam{}))
+	}
+	role := roleOf(r.get("team_role"))
+	if !directory.RoleID(role).InTeam() {
+		p.leaveOut(r.source(), fmt.Sprintf("without the team role %q: teams have member and administrator", directory.Cut(role, 63)))
+		role = string(directory.RoleMember)
+	}
+	for _, team := range teams {
+		at, err := o.addTeam(team)
+		switch {
+		case err != nil:
+			p.refuse(team.Source, err)
+		case person != nil:
+			person.In = appendNew(person.In, api.ImportPlace{Team: at, Role: role})
+		}
+	}
+}
+
+// person returns whom a row is about; nil: nobody.
+func (r *row) person() (*Person, error) {
+	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id")}
+	f := profile{
+		name: r.name("name"), givenName: r.name("given_name"), familyName: r.name("family_name"), title: r.name("title"), locale: r.get("locale"),
+		timeZone: r.get("time_zone"), department: r.name("department"), division: r.name("division"), costCenter: r.get("cost_center"),
+		employeeNumber: r.get("employee_number"),
+	}
+	address := r.get("email")
+	if ids.SCIMID != "" {
+		f.userName, f.externalID = r.get("user_name"), r.get("external_id")
+	} else if !r.has("email") {
+		address = r.get("user_name")
+	}
+	var err error
+	kind, _ := text.KindOf("email")
+	if address != "" {
+		if f.email, err = kind.Read(address); err != nil {
+			return nil, err
+		}
+	}
+	if f.email+f.userName+ids.ReferenceID+ids.SCIMID == "" {
+		if f.name+f.givenName+f.familyName+r.get("user_name") != "" {
+			return nil, errors.New("the person has no e-mail address")
+		}
+		return nil, nil
+	}
+	active, known := truths[plain(r.get("active"))]
+	if r.has("active") && !known {
+		return nil, fmt.Errorf("active must be true or false, not %q", directory.Cut(r.get("active"), 40))
+	}
+	f.inactive = r.has("active") && !active || isSet(r.get("disabled"))
+	return f.person(r.source(), ids), nil
+}
+
+// truths are the words of databases, and of spreadsheets in some languages.
+var truths = map[string]bool{
+	"true": true, "t": true, "yes": true, "y": true, "1": true, "active": true, "enabled": true, "wahr": true, "ja": true, "aktiv": true, "vrai": true, "verdadero": true,
+	"false": false, "f": false, "no": false, "n": false, "0": false, "inactive": false, "disabled": false, "deactivated": false, "suspended": false,
+	"blocked": false, "falsch": false, "nein": false, "inaktiv": false, "faux": false, "falso": false,
+}
+
+// isSet reads a mark that is a truth, or the time at which it was set.
+func isSet(cell string) bool {
+	return cell != "" && !slices.Contains([]string{"false", "f", "no", "n", "0", "falsch", "nein", "faux", "falso"}, plain(cell))
+}
+
+func roleOf(cell string) string {
+	switch role := strings.ToLower(cell); role {
+	case "", "user":
+		return string(directory.RoleMember)
+	case "admin":
+		return string(directory.RoleAdministrator)
+	default:
+		return role
+	}
+}
+
+// list reads a cell with several names, also an array of PostgreSQL or JSON. Commas count only where no other separator is.
+func list(cell string) (names []string) {
+	if len(cell) > 1 && (cell[0] == '{' && cell[len(cell)-1] == '}' || cell[0] == '[' && cell[len(cell)-1] == ']') {
+		cell = cell[1 : len(cell)-1]
+	}
+	separators, quoted := ",", false
+	if strings.ContainsAny(cell, ";|\n") {
+		separators = ";|\n"
+	}
+	begins := 0
+	for i, r := range cell + separators[:1] {
+		if quoted = quoted != (r == '"'); i == len(cell) || !quoted && strings.ContainsRune(separators, r) {
+			if name, _ := text.Name(cell[begins:i]); name != "" {
+				names = append(names, name)
+			}
+			begins = i + 1
+		}
+	}
+	return names
+}
+
+func appendNew[T comparable](list []T, item T) []T {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
+}
+
+func (p *Plan) organizationOf(r *row) (*Organization, error) {
+	name, slug := r.name("organization"), r.get("organization_slug")
+	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), ReferenceID: r.get("organization_id")}
+	if named.KnownAs+named.ReferenceID == "" {
+		return p.usual()
+	}
+	if !p.options.CreateOrganizations {
+		return p.organization(r.where, named), nil
+	}
+	name = cmp.Or(name, slug, named.ReferenceID)
+	named.New = &api.ImportOrganizationNew{Name: name, Slug: cmp.Or(slug, slugOf(name), slugOf("org "+named.ReferenceID))}
+	o := p.organization(r.where, named)
+	for _, cell := range list(r.get("organization_domain")) {
+		domain, err := text.Domain(cell)
+		if err != nil {
+			return nil, err
+		}
+		if o.New != nil {
+			o.New.Domains = appendNew(o.New.Domains, domain)
+		}
+	}
+	return o, nil
+}
+
+func (r *row) addEndpoint(o *Organization) (err error) {
+	var said api.ImportSCIM
+	if said.Path, err = SCIMPath(r.get("scim_path")); err != nil {
+		return err
+	}
+	if said.TokenSHA256, err = TokenHash(r.get("scim_token_sha256")); err != nil {
+		return err
+	}
+	if differ(o.SCIM.Path, said.Path) || differ(o.SCIM.TokenSHA256, said.TokenSHA256) {
+		return errors.New("an earlier row has another SCIM path or token for the organization")
+	}
+	o.SCIM = api.ImportSCIM{Path: cmp.Or(o.SCIM.Path, said.Path), TokenSHA256: cmp.Or(o.SCIM.TokenSHA256, said.TokenSHA256)}
+	return nil
+}

@@ -1,0 +1,191 @@
+package importfile
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// scimLists gathers the users and groups of ListResponses (RFC 7644 §3.4.2), which may come in any order.
+type scimLists struct {
+	users, groups []*scimResource
+	unreadable    []Finding
+	totals        map[bool]int // how many the lists say that there are: of groups, of users, where a list has one kind
+}
+
+// scimResource is a user or group: what ties it to others, and the rest.
+type scimResource struct {
+	ID          scimID
+	UserName    string
+	DisplayName string
+	Members     []scimLink
+	Groups      []scimLink
+
+	where string
+	rest  json.RawMessage
+}
+
+type scimLink struct {
+	Value scimID
+	Type  string
+	Ref   string `json:"$ref"`
+}
+
+// scimID is a text, which some services send as a number.
+type scimID string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (id *scimID) UnmarshalJSON(value []byte) error {
+	if len(bytes.Trim(value, "0123456789")) == 0 {
+		*id = scimID(value)
+		return nil
+	}
+	return json.Unmarshal(value, (*string)(id))
+}
+
+func (l *scimLists) read(name string, document json.RawMessage) error {
+	var list struct {
+		Resources    []json.RawMessage
+		TotalResults *int
+		StartIndex   int
+		ID           json.RawMessage
+	}
+	if err := json.Unmarshal(document, &list); err != nil {
+		return err
+	}
+	if list.ID != nil {
+		list.Resources = []json.RawMessage{document}
+	} else if list.Resources == nil && list.TotalResults == nil {
+		return errors.New("this is neither a realm of Keycloak nor a SCIM ListResponse")
+	}
+	users, groups := len(l.users), len(l.groups)
+	for i, raw := range list.Resources {
+		where := fmt.Sprint(name, ":#", max(list.StartIndex, 1)+i)
+		switch r, err := readResource(where, raw); {
+		case err != nil:
+			l.unreadable = append(l.unreadable, Finding{Source{Where: where}, true, err.Error()})
+		case r.UserName != "":
+			l.users = append(l.users, r)
+		default:
+			l.groups = append(l.groups, r)
+		}
+	}
+	if ofUsers, ofGroups := len(l.users) > users, len(l.groups) > groups; list.TotalResults != nil && ofUsers != ofGroups {
+		if l.totals == nil {
+			l.totals = make(map[bool]int)
+		}
+		l.totals[ofGroups] = max(l.totals[ofGroups], *list.TotalResults)
+	}
+	return nil
+}
+
+func readResource(where string, raw json.RawMessage) (*scimResource, error) {
+	r := &scimResource{where: where}
+	var attributes map[string]json.RawMessage
+	if cmp.Or(json.Unmarshal(raw, r), json.Unmarshal(raw, &attributes)) != nil {
+		return nil, errors.New("this is no SCIM resource: its id, name or members are of the wrong type")
+	}
+	if wrong, ok := errors.AsType[*directory.Error](directory.ValidateSCIMID(string(r.ID))); ok {
+		return nil, errors.New(wrong.Detail)
+	}
+	ofUser := bytes.Contains(attributes["schemas"], []byte(userSchema))
+	if r.UserName == "" && (ofUser || r.DisplayName == "") {
+		return nil, errors.New("a user needs a userName, and a group a displayName")
+	}
+	for name := range attributes {
+		if slices.Contains([]string{"id", "meta", "members", "groups", "password"}, strings.ToLower(name)) {
+			delete(attributes, name)
+		}
+	}
+	var err error
+	r.rest, err = json.Marshal(attributes)
+	return r, err
+}
+
+func (l *scimLists) addTo(p *Plan) error {
+	p.Findings = append(p.Findings, l.unreadable...)
+	if len(l.users)+len(l.groups) == 0 {
+		return nil
+	}
+	o, err := p.usual()
+	if err != nil {
+		return errors.New("a SCIM list belongs to one organization: give --organization")
+	}
+	reference := func(r *scimResource) string {
+		if p.options.SCIMReferences {
+			return string(r.ID)
+		}
+		return ""
+	}
+	for _, r := range l.users {
+		person := &Person{Source: Source{r.where, r.UserName}, name: directory.Fold(r.UserName)}
+		person.SCIMID, person.ReferenceID, person.Resource = string(r.ID), reference(r), r.rest
+		if _, err := o.addPerson(person); err != nil {
+			p.refuse(person.Source, err)
+		}
+	}
+	for _, r := range l.groups {
+		team := &Team{Source: Source{r.where, r.DisplayName}, name: directory.Fold(r.DisplayName)}
+		team.SCIMID, team.ReferenceID, team.Resource = string(r.ID), reference(r), r.rest
+		if _, err := o.addTeam(team); err != nil {
+			p.refuse(team.Source, err)
+		}
+	}
+	l.addMembers(o)
+	return errors.Join(l.complete("users", l.users, l.totals[false]), l.complete("groups", l.groups, l.totals[true]))
+}
+
+// complete refuses lists that lack pages. The identity provider would take who is missing for deleted, and could not deactivate them.
+func (l *scimLists) complete(what string, resources []*scimResource, total int) error {
+	ids := make(map[scimID]bool, len(resources))
+	for _, r := range resources {
+		ids[r.ID] = true
+	}
+	if len(ids)+len(l.unreadable) < total {
+		return fmt.Errorf("the lists have %d %s of %d (totalResults): save the other pages too", len(ids), what, total)
+	}
+	return nil
+}
+
+// addMembers reads memberships from both sides, because services leave out either. Who is in no list may have come with an earlier import.
+func (l *scimLists) addMembers(o *Organization) {
+	group := func(where string, id scimID) int {
+		at, _ := o.addTeam(teamNamed(where, "", api.ImportTeam{SCIMID: string(id)})) // an id alone contradicts nothing
+		return at
+	}
+	user := func(where string, id scimID) *Person {
+		person, _ := o.addPerson(&Person{Source: Source{where, "member " + string(id)}, ImportPerson: api.ImportPerson{SCIMID: string(id)}})
+		return person
+	}
+	for _, r := range l.groups {
+		in := api.ImportPlace{Team: group(r.where, r.ID)}
+		for _, member := range r.Members {
+			id := key{"SCIM id", string(member.Value)}
+			_, isGroup := o.teams[id]
+			switch said := strings.ToLower(member.Type); {
+			case member.Value == "":
+			case said == "group" || strings.Contains(member.Ref, "Groups/") || said != "user" && isGroup && o.people[id] == nil:
+				team := o.Teams[group(r.where, member.Value)]
+				team.In = appendNew(team.In, in)
+			default:
+				person := user(r.where, member.Value)
+				person.In = appendNew(person.In, in)
+			}
+		}
+	}
+	for _, r := range l.users {
+		for _, link := range r.Groups {
+			at, listed := o.teams[key{"SCIM id", string(link.Value)}]
+			if person := o.people[key{"SCIM id", string(r.ID)}]; listed && person != nil && !strings.EqualFold(link.Type, "indirect") {
+				person.In = appendNew(person.In, api.ImportPlace{Team: at})
+			}
+		}
+	}
+}
