@@ -12,11 +12,11 @@ import (
 	"domicile/scim/simulate"
 )
 
-// guides are the pages about identity providers and the SCIM reference, by path.
+// guides are the pages of the manual, by path.
 func guides(t *testing.T) map[string]string {
 	t.Helper()
 	docs := filepath.Join("..", "..", "docs")
-	paths, err := filepath.Glob(filepath.Join(docs, "idp", "*.md"))
+	paths, err := filepath.Glob(filepath.Join(docs, "*", "*.md"))
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no pages about identity providers: %v", err)
 	}
@@ -37,7 +37,7 @@ func guides(t *testing.T) map[string]string {
 
 // Every link of the guides leads to a page, and to a heading of it; every page about an identity provider is in the index.
 func TestDocs_links(t *testing.T) {
-	link := regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
+	link := regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)]*))?\)`)
 	pages := guides(t)
 	var listed []string
 	for path, text := range pages {
