@@ -313,7 +313,7 @@ func TestRotateSecret_atOnce(t *testing.T) {
 	errs := make([]error, 4)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Do.RotateSecret.Run(t.Context(), h.Service, at(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
 		})
 	}
 	group.Wait()

@@ -193,7 +193,7 @@ func TestField_console15_ownerSwitchesAConnection(t *testing.T) {
 	byOperator := run(t, h, api.Do.CreateConnection, at(org), f)
 	for name, id := range map[string]string{"by request": byRequest.Connection, "by the operator": byOperator.ID} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := api.Do.PreviewSignIn.Run(t.Context(), h.Service, asOwner(org), api.SignInTrial{Connection: id}); err != nil {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, asOwner(org), api.SignInTrial{Connection: id}); err != nil {
 				t.Fatal(err)
 			}
 			before := run(t, h, api.Do.GetConnection, asOwner(org, id))

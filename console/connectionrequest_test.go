@@ -37,13 +37,21 @@ func edit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 	return api.ConnectionRequestEdit{RequestFields: in.RequestFields}
 }
 
+type stepper = func(context.Context, api.Runner, api.At, api.ConnectionRequestStep) (api.ConnectionRequest, error)
+
+func stepBy(o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest]) stepper {
+	return func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
+		return api.Run(ctx, s, o, at, in)
+	}
+}
+
 // steps are the operations that take a request a step further.
-var steps = map[string]func(context.Context, api.Runner, api.At, api.ConnectionRequestStep) (api.ConnectionRequest, error){
-	"submit": api.Do.SubmitConnectionRequest.Run, "withdraw": api.Do.WithdrawConnectionRequest.Run, "return": api.Do.ReturnConnectionRequest.Run,
+var steps = map[string]stepper{
+	"submit": stepBy(api.Do.SubmitConnectionRequest), "withdraw": stepBy(api.Do.WithdrawConnectionRequest), "return": stepBy(api.Do.ReturnConnectionRequest),
 	"approve": func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
-		return api.Do.ApproveConnectionRequest.Run(ctx, s, at, api.ConnectionRequestApproval{ConnectionRequestStep: in})
+		return api.Run(ctx, s, api.Do.ApproveConnectionRequest, at, api.ConnectionRequestApproval{ConnectionRequestStep: in})
 	},
-	"activate": api.Do.ActivateConnectionRequest.Run, "disable": api.Do.DisableConnectionRequest.Run, "enable": api.Do.EnableConnectionRequest.Run,
+	"activate": stepBy(api.Do.ActivateConnectionRequest), "disable": stepBy(api.Do.DisableConnectionRequest), "enable": stepBy(api.Do.EnableConnectionRequest),
 }
 
 var intoForce = []string{"submit", "approve", "activate"}
@@ -446,7 +454,7 @@ func TestCreateConnectionRequest_bound(t *testing.T) {
 	errs := make([]error, directory.MaxConnectionRequests+5)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Do.CreateConnectionRequest.Run(t.Context(), h.Service, asOwner(org), saying(wish(issuer)))
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.CreateConnectionRequest, asOwner(org), saying(wish(issuer)))
 		})
 	}
 	group.Wait()
@@ -468,7 +476,7 @@ func TestStepConnectionRequest_atOnce(t *testing.T) {
 	org := h.organization(t, "acme")
 	r := h.request(t, org, wish(issuer), intoForce[:2]...)
 	oneWins(t, directory.KindConflict, "state", func(int) error {
-		_, err := api.Do.ActivateConnectionRequest.Run(t.Context(), h.Service, asOwner(org, r.ID), api.ConnectionRequestStep{})
+		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, asOwner(org, r.ID), api.ConnectionRequestStep{})
 		return err
 	})
 }

@@ -50,7 +50,7 @@ func TestDirectorySync_oneOfManyWins(t *testing.T) {
 	h := newHarness(t)
 	org := h.organization(t, "acme")
 	oneWins(t, directory.KindConflict, "scim", func(int) error {
-		_, err := api.Do.RequestDirectorySync.Run(t.Context(), h.Service, asOwner(org), api.None{})
+		_, err := api.Run(t.Context(), h.Service, api.Do.RequestDirectorySync, asOwner(org), api.None{})
 		return err
 	})
 }

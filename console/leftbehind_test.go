@@ -18,13 +18,13 @@ func TestLeftBehind(t *testing.T) {
 		Active: true, UserName: "ann", UserNameKey: "ann", Attributes: `{"userName":"ann","active":true}`,
 	}})
 	h.ledger.Must(id, &command.CreateGroup{ID: "staff", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Staff", DisplayNameKey: "staff"}})
-	_, err := api.Do.UpdateUser.Run(t.Context(), h.Service, at(org, "ann"), changes(t, `{"display_name":"Ann"}`))
+	_, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, at(org, "ann"), changes(t, `{"display_name":"Ann"}`))
 	wantError(t, err, directory.KindConflict, "")
-	_, err = api.Do.UpdateUser.Run(t.Context(), h.Service, at(org, "ann"), changes(t, `{"email":"ann@acme.example"}`))
+	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, at(org, "ann"), changes(t, `{"email":"ann@acme.example"}`))
 	wantError(t, err, directory.KindConflict, "")
-	_, err = api.Do.DeleteUser.Run(t.Context(), h.Service, at(org, "ann"), api.UserDeletion{})
+	_, err = api.Run(t.Context(), h.Service, api.Do.DeleteUser, at(org, "ann"), api.UserDeletion{})
 	wantError(t, err, directory.KindConflict, "")
-	_, err = api.Do.DeleteGroup.Run(t.Context(), h.Service, at(org, "staff"), api.None{})
+	_, err = api.Run(t.Context(), h.Service, api.Do.DeleteGroup, at(org, "staff"), api.None{})
 	wantError(t, err, directory.KindConflict, "")
 
 	var off api.Patch[api.OrganizationChange]
@@ -32,7 +32,7 @@ func TestLeftBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, h, api.Do.UpdateOrganization, at(org), off)
-	_, err = api.Do.UpdateUser.Run(t.Context(), h.Service, at(org, "ann"), changes(t, `{"display_name":" "}`))
+	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, at(org, "ann"), changes(t, `{"display_name":" "}`))
 	wantError(t, err, directory.KindInvalid, "display_name")
 	if got := run(t, h, api.Do.UpdateUser, at(org, "ann"), changes(t, `{"display_name":"Ann \"A\" Lee"}`)).DisplayName; got != `Ann "A" Lee` {
 		t.Errorf("she is called %q", got)

@@ -97,7 +97,7 @@ func TestCreateOrganization_oneOfManyWins(t *testing.T) {
 	h := newHarness(t)
 	acme := api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}
 	oneWins(t, directory.KindConflict, "slug", func(int) error {
-		_, err := api.Do.CreateOrganization.Run(t.Context(), h.Service, at(), acme)
+		_, err := api.Run(t.Context(), h.Service, api.Do.CreateOrganization, at(), acme)
 		return err
 	})
 }
@@ -130,7 +130,7 @@ func TestUpdateOrganization_losesNothingToOthers(t *testing.T) {
 	h := newHarness(t)
 	org := h.organization(t, "acme")
 	h.meanwhile(command.KindUpdateOrganization, func() error {
-		_, err := api.Do.UpdateOrganization.Run(t.Context(), h.Service, at(org), change(`{"scim_profile": "entra"}`))
+		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, at(org), change(`{"scim_profile": "entra"}`))
 		return err
 	})
 	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"name": "Acme 2"}`))

@@ -90,7 +90,7 @@ func TestPutSchema_losesNothingToOthers(t *testing.T) {
 				run(t, h, api.Do.PutSchema, at(org, badge), with())
 			}
 			h.meanwhile(command.KindPutSchema, func() error {
-				_, err := api.Do.PutSchema.Run(t.Context(), h.Service, at(org, badge), with("color"))
+				_, err := api.Run(t.Context(), h.Service, api.Do.PutSchema, at(org, badge), with("color"))
 				return err
 			})
 			refused(t, h, api.Do.PutSchema, at(org, badge), directory.KindConflict, "color", with("size"))

@@ -88,7 +88,7 @@ func asOwner(place ...string) api.At {
 // run has the console do what it must not refuse. What is not sent is zero.
 func run[In, Out any](t *testing.T, h *harness, o api.Operation[In, Out], at api.At, in ...In) Out {
 	t.Helper()
-	out, err := o.Run(t.Context(), h.Service, at, append(in, *new(In))[0])
+	out, err := api.Run(t.Context(), h.Service, o, at, append(in, *new(In))[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func refused[In, Out any](
 	t *testing.T, h *harness, o api.Operation[In, Out], at api.At, kind directory.Kind, field string, in ...In,
 ) string {
 	t.Helper()
-	_, err := o.Run(t.Context(), h.Service, at, append(in, *new(In))[0])
+	_, err := api.Run(t.Context(), h.Service, o, at, append(in, *new(In))[0])
 	wantError(t, err, kind, field)
 	return err.Error()
 }

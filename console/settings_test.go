@@ -84,7 +84,7 @@ func TestSettings_oneOfManyWins(t *testing.T) {
 	h.settle(t, api.Settings{RequestRate: 1})
 	base := run(t, h, api.Do.GetSettings, at())
 	oneWins(t, directory.KindStale, "", func(i int) error {
-		_, err := api.Do.PutSettings.Run(t.Context(), h.Service, at(), all(api.Settings{RequestRate: 10 + i, Version: base.Version}))
+		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, at(), all(api.Settings{RequestRate: 10 + i, Version: base.Version}))
 		return err
 	})
 }
@@ -93,7 +93,7 @@ func TestSettings_oneOfManyWins(t *testing.T) {
 func TestSettings_twoFirstAtOnce(t *testing.T) {
 	h := newHarness(t)
 	h.meanwhile(command.KindPutSettings, func() error {
-		_, err := api.Do.PutSettings.Run(t.Context(), h.Service, at(), named(`{"request_rate":7}`))
+		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, at(), named(`{"request_rate":7}`))
 		return err
 	})
 	got := run(t, h, api.Do.PutSettings, at(), named(`{"scim_without_sign_in":true}`))
@@ -109,7 +109,7 @@ func TestSettings_keepWhatIsNotNamed(t *testing.T) {
 	var group sync.WaitGroup
 	for _, text := range []string{`{"new_scim": "active"}`, `{"scim_without_sign_in": true}`, `{"default_plan": "business"}`} {
 		group.Go(func() {
-			if _, err := api.Do.PutSettings.Run(t.Context(), h.Service, at(), named(text)); err != nil {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, at(), named(text)); err != nil {
 				t.Error(err)
 			}
 		})

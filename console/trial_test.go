@@ -32,7 +32,7 @@ func TestPreviewSignIn(t *testing.T) {
 		t.Error("the preview changed something")
 	}
 	for name, in := range map[string]api.SignInTrial{"nothing": {}, "two changes": {RequireSSO: true, Domain: "acme.example"}} {
-		if _, err := api.Do.PreviewSignIn.Run(t.Context(), h.Service, at(org), in); directory.KindOf(err) != directory.KindInvalid {
+		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, at(org), in); directory.KindOf(err) != directory.KindInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -40,6 +40,6 @@ func TestPreviewSignIn(t *testing.T) {
 	if err := patch.UnmarshalJSON([]byte(`{"sign_in":{"require_sso":true}}`)); err != nil {
 		t.Fatal(err)
 	}
-	_, err := api.Do.UpdateOrganization.Run(t.Context(), h.Service, asOwner(org), patch)
+	_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, asOwner(org), patch)
 	wantError(t, err, directory.KindConflict, "sign_in.require_sso")
 }

@@ -67,7 +67,7 @@ func TestUpdateUser_addressRefused(t *testing.T) {
 		"nobody":                       {api.Owner, "nobody", "eve@acme.example", directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := api.Do.UpdateUser.Run(t.Context(), h.Service, as(test.who, org, test.id), changes(t, `{"email":"`+test.address+`"}`))
+			_, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, as(test.who, org, test.id), changes(t, `{"email":"`+test.address+`"}`))
 			wantError(t, err, test.kind, test.field)
 		})
 	}
@@ -84,7 +84,7 @@ func TestUpdateUser_addressOnce(t *testing.T) {
 	for i := range errs {
 		id := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: fmt.Sprintf("p%d@acme.example", i)}).ID
 		patch := changes(t, `{"email":"one@acme.example"}`)
-		all.Go(func() { _, errs[i] = api.Do.UpdateUser.Run(t.Context(), h.Service, at(org, id), patch) })
+		all.Go(func() { _, errs[i] = api.Run(t.Context(), h.Service, api.Do.UpdateUser, at(org, id), patch) })
 	}
 	all.Wait()
 	got := 0

@@ -47,7 +47,7 @@ func (a *server) eventsOrStream(r *openapi.Route, page openapi.Handler) openapi.
 			query.After, query.Last = last, 0
 		}
 		query.Wait = 0
-		first, err := list.Run(c.Request.Context(), a.Console, at, query)
+		first, err := api.Run(c.Request.Context(), a.Console, list, at, query)
 		if err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (a *server) eventsOrStream(r *openapi.Route, page openapi.Handler) openapi.
 					return nil //nolint:nilerr // the client has gone
 				}
 			}
-			if events, err = list.Run(ctx, a.Console, at, api.EventQuery{After: events.Next, Wait: streamWait, Logs: query.Logs}); err != nil {
+			if events, err = api.Run(ctx, a.Console, list, at, api.EventQuery{After: events.Next, Wait: streamWait, Logs: query.Logs}); err != nil {
 				return nil //nolint:nilerr // the client comes again and hears why
 			}
 			if openapi.JudgeAgain(c) != nil {

@@ -70,16 +70,16 @@ func TestField_console01_uneditedForm(t *testing.T) {
 	if err := patch.UnmarshalJSON([]byte(`{"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := api.Do.UpdateOrganization.Run(t.Context(), service, operator, patch); err != nil {
+	if _, err := api.Run(t.Context(), service, api.Do.UpdateOrganization, operator, patch); err != nil {
 		t.Fatal(err)
 	}
 	operator.ID = request[strings.LastIndexByte(request, '/')+1:]
 	w.do(b, http.MethodPost, request, url.Values{"do": {"submit"}})
-	r, err := api.Do.GetConnectionRequest.Run(t.Context(), service, operator, api.None{})
+	r, err := api.Run(t.Context(), service, api.Do.GetConnectionRequest, operator, api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err = api.Do.ApproveConnectionRequest.Run(t.Context(), service, operator, api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}); err != nil {
+	if _, err = api.Run(t.Context(), service, api.Do.ApproveConnectionRequest, operator, api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}); err != nil {
 		t.Fatal(err)
 	}
 	if got := x.sends(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body, "Single sign-on is enabled. People now sign in through your identity provider.") {
@@ -136,7 +136,7 @@ func TestField_console09_guestAndEmergencyAddress(t *testing.T) {
 	w, x, b := owned(t)
 	x.emergency("it@acme.example")
 	x.shows(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
-	link, err := api.Do.CreateSetupLink.Run(t.Context(), w.nodes[0].services().Console, api.At{
+	link, err := api.Run(t.Context(), w.nodes[0].services().Console, api.Do.CreateSetupLink, api.At{
 		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(x.id),
 	}, api.NewSetupLink{Steps: []string{"sign-in"}})
 	if err != nil {

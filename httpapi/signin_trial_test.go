@@ -21,12 +21,12 @@ func TestTrial_byLink(t *testing.T) {
 		Issuer: acme.provider.Issuer(), ClientID: "client-acme", ConnectionSettings: acme.settings, Domains: []string{"acme.example"},
 	}})
 	service, operator := w.nodes[0].services().Console, api.At{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}
-	region, err := api.Do.CreateConsoleLink.Run(t.Context(), service, operator, api.None{})
+	region, err := api.Run(t.Context(), service, api.Do.CreateConsoleLink, operator, api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	operator.Organization = string(acme.id)
-	guest, err := api.Do.CreateSetupLink.Run(t.Context(), service, operator, api.NewSetupLink{Steps: []string{"sign-in"}})
+	guest, err := api.Run(t.Context(), service, api.Do.CreateSetupLink, operator, api.NewSetupLink{Steps: []string{"sign-in"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 
 // Operations lists those of the API that the engine runs.
 func (e *Engine) Operations() []api.Bound {
-	return []api.Bound{api.Do.DryRunScim.By(e.DryRun), api.Do.ReplaySyncRow.By(e.Replay)}
+	return []api.Bound{api.Bind(api.Do.DryRunScim, e.DryRun), api.Bind(api.Do.ReplaySyncRow, e.Replay)}
 }
 
 // DryRun returns what a request of the organization's identity provider would do now, by running the same code and rules.

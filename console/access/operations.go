@@ -6,11 +6,11 @@ import "domicile/internal/api"
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
 	return []api.Bound{
-		do.GetAccess.By(s.GetSettings), do.PreviewAccess.By(s.PreviewSettings), do.PutAccess.By(s.PutSettings), do.TakeOverGroups.By(s.TakeOver),
-		do.ListAccessVersions.By(s.ListVersions), do.ListGroups.By(s.ListGroups), do.GetUserAccess.By(s.OfUser), do.GiveRole.By(s.GiveRole),
-		do.TakeRole.By(s.TakeRole),
-		do.ListLosses.By(s.ListLosses), do.GetLoss.By(s.GetLoss), do.RestoreLoss.By(s.RestoreLoss), do.EndLossRestoration.By(s.EndRestoration),
-		do.ListTeams.By(s.ListTeams), do.CreateTeam.By(s.CreateTeam), do.GetTeam.By(s.GetTeam), do.UpdateTeam.By(s.UpdateTeam),
-		do.DeleteTeam.By(s.DeleteTeam), do.ListTeamMembers.By(s.ListMembers), do.PutTeamMember.By(s.PutMember), do.RemoveTeamMember.By(s.RemoveMember),
+		api.Bind(do.GetAccess, s.GetSettings), api.Bind(do.PreviewAccess, s.PreviewSettings), api.Bind(do.PutAccess, s.PutSettings), api.Bind(do.TakeOverGroups, s.TakeOver),
+		api.Bind(do.ListAccessVersions, s.ListVersions), api.Bind(do.ListGroups, s.ListGroups), api.Bind(do.GetUserAccess, s.OfUser), api.Bind(do.GiveRole, s.GiveRole),
+		api.Bind(do.TakeRole, s.TakeRole),
+		api.Bind(do.ListLosses, s.ListLosses), api.Bind(do.GetLoss, s.GetLoss), api.Bind(do.RestoreLoss, s.RestoreLoss), api.Bind(do.EndLossRestoration, s.EndRestoration),
+		api.Bind(do.ListTeams, s.ListTeams), api.Bind(do.CreateTeam, s.CreateTeam), api.Bind(do.GetTeam, s.GetTeam), api.Bind(do.UpdateTeam, s.UpdateTeam),
+		api.Bind(do.DeleteTeam, s.DeleteTeam), api.Bind(do.ListTeamMembers, s.ListMembers), api.Bind(do.PutTeamMember, s.PutMember), api.Bind(do.RemoveTeamMember, s.RemoveMember),
 	}
 }

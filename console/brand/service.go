@@ -18,7 +18,7 @@ type Service struct{ ledger.Ledger }
 
 // Operations lists them, each with its method.
 func (s Service) Operations() []api.Bound {
-	return []api.Bound{api.Do.GetBrand.By(s.get), api.Do.UpdateBrand.By(s.update), api.Do.DeleteBrand.By(s.delete)}
+	return []api.Bound{api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete)}
 }
 
 func show(b *directory.Brand) api.Brand {

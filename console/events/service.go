@@ -35,7 +35,7 @@ func New(viewer state.Viewer) *Service {
 // Operations lists those of the API that the service runs, for each organization and for the region.
 func (s *Service) Operations() (all []api.Bound) {
 	for _, do := range []api.EventOperations{api.Do.EventOperations, api.Do.Region.EventOperations} {
-		all = append(all, do.ListEvents.By(s.List), do.GetSnapshot.By(s.getSnapshot), do.GetEventSource.By(s.getSource))
+		all = append(all, api.Bind(do.ListEvents, s.List), api.Bind(do.GetSnapshot, s.getSnapshot), api.Bind(do.GetEventSource, s.getSource))
 	}
 	return all
 }

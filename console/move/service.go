@@ -26,10 +26,10 @@ type Service struct {
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
 	return []api.Bound{
-		do.GetMove.By(s.get), do.RequestMove.By(s.request), do.ConsentToMove.By(s.consent), do.CancelMove.By(s.cancel),
-		do.FreezeMove.By(s.freeze), do.UnfreezeMove.By(s.unfreeze), do.CreateArchive.By(s.archive), do.FinishMove.By(s.finish),
-		do.GetDestination.By(s.destination), do.AddArchivePart.By(s.addPart), do.ListArchiveParts.By(s.listParts),
-		do.DeleteArchiveParts.By(s.deleteParts), do.ImportArchive.By(s.arrive),
+		api.Bind(do.GetMove, s.get), api.Bind(do.RequestMove, s.request), api.Bind(do.ConsentToMove, s.consent), api.Bind(do.CancelMove, s.cancel),
+		api.Bind(do.FreezeMove, s.freeze), api.Bind(do.UnfreezeMove, s.unfreeze), api.Bind(do.CreateArchive, s.archive), api.Bind(do.FinishMove, s.finish),
+		api.Bind(do.GetDestination, s.destination), api.Bind(do.AddArchivePart, s.addPart), api.Bind(do.ListArchiveParts, s.listParts),
+		api.Bind(do.DeleteArchiveParts, s.deleteParts), api.Bind(do.ImportArchive, s.arrive),
 	}
 }
 

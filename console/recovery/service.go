@@ -51,7 +51,7 @@ const (
 // Operations lists those of the API that the service runs.
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
-	return []api.Bound{do.ListBackups.By(s.list), do.PreviewRecovery.By(s.preview), do.RecoverOrganization.By(s.recover)}
+	return []api.Bound{api.Bind(do.ListBackups, s.list), api.Bind(do.PreviewRecovery, s.preview), api.Bind(do.RecoverOrganization, s.recover)}
 }
 
 func (s *Service) list(ctx context.Context, _ api.At, _ api.None) (api.Backups, error) {

@@ -37,7 +37,7 @@ type Service struct {
 // Operations lists those of the API that the service runs.
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
-	return []api.Bound{do.GetResidency.By(s.report), do.SaveResidency.By(s.save), do.GetKeyring.By(s.keyring), do.Reseal.By(s.reseal)}
+	return []api.Bound{api.Bind(do.GetResidency, s.report), api.Bind(do.SaveResidency, s.save), api.Bind(do.GetKeyring, s.keyring), api.Bind(do.Reseal, s.reseal)}
 }
 
 // transfers are the events of the region's audit log at which people carried data.

@@ -44,9 +44,9 @@ func New(deps Deps) *Service { return &Service{Deps: deps, senders: newSenders()
 func (s *Service) Operations() (all []api.Bound) {
 	for _, do := range []api.WebhookOperations{api.Do.WebhookOperations, api.Do.Region.WebhookOperations} {
 		all = append(all,
-			do.CreateWebhook.By(s.Create), do.ListWebhooks.By(s.List), do.GetWebhook.By(s.Get), do.UpdateWebhook.By(s.Update),
-			do.DeleteWebhook.By(s.Delete), do.RotateWebhookSecret.By(s.RotateSecret), do.FinishWebhookRotation.By(s.FinishRotation),
-			do.ReplayWebhook.By(s.Replay), do.TestWebhook.By(s.Test))
+			api.Bind(do.CreateWebhook, s.Create), api.Bind(do.ListWebhooks, s.List), api.Bind(do.GetWebhook, s.Get), api.Bind(do.UpdateWebhook, s.Update),
+			api.Bind(do.DeleteWebhook, s.Delete), api.Bind(do.RotateWebhookSecret, s.RotateSecret), api.Bind(do.FinishWebhookRotation, s.FinishRotation),
+			api.Bind(do.ReplayWebhook, s.Replay), api.Bind(do.TestWebhook, s.Test))
 	}
 	return all
 }

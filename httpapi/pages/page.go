@@ -119,7 +119,7 @@ func (v *Visit) At(ids ...string) api.At {
 
 // ask runs an operation about the organization of the page, and about what ids name within it.
 func ask[In, Out any](v *Visit, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
-	return o.Run(v, v.Console, v.At(ids...), in)
+	return api.Run(v, v.Console, o, v.At(ids...), in)
 }
 
 // askWith is ask with what a form or a query says, by the names of the API. An operation that changes only what it is told hears of the visitor's

@@ -70,8 +70,13 @@ var Do, rows = describe()
 // Rows lists the operations of the API.
 func Rows() []Row { return rows }
 
-// Operation is one of the API. In is what is sent, as a body or a query, and Out what is answered.
-type Operation[In, Out any] struct{ Row }
+// Operation is one of the API. In is what is sent, as a body or a query, and Out what is answered. It has no methods of its own: every
+// package that mentions Do would compile them for all operations.
+type Operation[In, Out any] struct {
+	Row
+	_ [0]*In
+	_ [0]*Out
+}
 
 // Row is what there is to say of an operation.
 type Row struct {
@@ -126,21 +131,18 @@ func describe() (*Operations, []Row) {
 	fill = func(of reflect.Value, chapter string, region bool) {
 		for i := range of.NumField() {
 			field := of.Type().Field(i)
-			if operation, ok := of.Field(i).Addr().Interface().(interface{ describe(Row) Row }); ok {
-				rows = append(rows, operation.describe(rowOf(&field, chapter, region)))
+			if field.Tag.Get("call") == "" {
+				fill(of.Field(i), field.Tag.Get("chapter"), region || field.Name == "Region")
 				continue
 			}
-			fill(of.Field(i), field.Tag.Get("chapter"), region || field.Name == "Region")
+			row := rowOf(&field, chapter, region)
+			row.In, row.Out = field.Type.Field(1).Type.Elem().Elem(), field.Type.Field(2).Type.Elem().Elem()
+			of.Field(i).Field(0).Set(reflect.ValueOf(row))
+			rows = append(rows, row)
 		}
 	}
 	fill(reflect.ValueOf(all).Elem(), "", false)
 	return all, rows
-}
-
-func (o *Operation[In, Out]) describe(row Row) Row {
-	row.In, row.Out = reflect.TypeFor[In](), reflect.TypeFor[Out]()
-	o.Row = row
-	return row
 }
 
 func rowOf(field *reflect.StructField, chapter string, region bool) Row {
@@ -215,8 +217,8 @@ type Bound struct {
 	Run func(ctx context.Context, at At, read func(in any) error) (out any, err error)
 }
 
-// By binds an operation to the method that runs it.
-func (o Operation[In, Out]) By(method Method[In, Out]) Bound {
+// Bind binds an operation to the method that runs it.
+func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Bound {
 	return Bound{o.Row, method, func(ctx context.Context, at At, read func(any) error) (any, error) {
 		in, out := new(In), new(Out)
 		err := read(in)
@@ -234,7 +236,7 @@ type Runner interface {
 }
 
 // Run does what is asked if the caller may have it done.
-func (o Operation[In, Out]) Run(ctx context.Context, by Runner, at At, in In) (Out, error) {
+func Run[In, Out any](ctx context.Context, by Runner, o Operation[In, Out], at At, in In) (Out, error) {
 	bound, err := by.Bound(o.Row, at)
 	if err != nil {
 		return *new(Out), err

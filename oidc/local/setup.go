@@ -53,7 +53,9 @@ var ErrTooManyMails error = &directory.Error{
 }
 
 // Operations lists those of the API that the service runs.
-func (s *Service) Operations() []api.Bound { return []api.Bound{api.Do.MailSetup.By(s.MailSetup)} }
+func (s *Service) Operations() []api.Bound {
+	return []api.Bound{api.Bind(api.Do.MailSetup, s.MailSetup)}
+}
 
 // MailSetup mails an address of an organization the link to the page where its owner sets up passkeys and recovery codes; who is invited
 // and has to come through the identity provider is told where that begins.

@@ -31,7 +31,7 @@ type code struct {
 
 // Operations lists those of the API that the service runs.
 func (s *Service) Operations() []api.Bound {
-	return []api.Bound{api.Do.ApproveScimClient.By(s.Approve)}
+	return []api.Bound{api.Bind(api.Do.ApproveScimClient, s.Approve)}
 }
 
 // Approve makes an approval of one of the organization's clients, to be entered on the authorization page within
