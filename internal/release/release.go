@@ -8,7 +8,7 @@ import (
 )
 
 // number is the release, or with -dev the one that the next will be.
-const number = "v0.8"
+const number = "v0.9"
 
 // commit is set by the linker: make knows the commit where the go command is told not to look.
 var commit string

@@ -60,7 +60,8 @@ func newUserExportCommand(t *target) *cobra.Command {
 type heldAbout struct {
 	origin
 	User        api.UserWithGroups  `json:"user"`
-	SCIM        json.RawMessage     `json:"scim,omitempty"` // the user with all attributes; none: not from an identity provider
+	SCIM        json.RawMessage     `json:"scim,omitempty"`      // the user with all attributes; none: not from an identity provider
+	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // as applications can get them
 	Access      *api.UserAccess     `json:"access,omitempty"`
 	Links       []api.Link          `json:"links,omitzero"`
 	Credentials []api.Credentials   `json:"credentials"`
@@ -90,6 +91,10 @@ func (c *client) heldAbout(ctx context.Context, organization, id string) (*heldA
 		func() (err error) { held.origin, err = c.origin(ctx); return err },
 		func() error { return c.scim(ctx, organization, "/Users/"+url.PathEscape(id), &held.SCIM) },
 		func() error { return c.call(ctx, http.MethodGet, at(do.GetUserAccess.Row), nil, &held.Access) },
+		func() (err error) {
+			held.Attributes, err = every[api.UserAttribute](ctx, c, at(do.ListUserAttributes.Row), "attributes", nil, 0)
+			return err
+		},
 		func() (err error) {
 			held.Links, err = every[api.Link](ctx, c, at(do.ListUserLinks.Row), "links", nil, 0)
 			return err
