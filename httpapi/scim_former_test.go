@@ -1,17 +1,18 @@
 package httpapi
 
 import (
-	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"domicile/console/phone"
+	"domicile/fsm/directory"
 	"domicile/oidc/apps"
 	"domicile/oidc/local"
 	"domicile/scim/oauth"
 )
 
-// No base path of an import takes a request from one of the service's own routes, whatever their parameters are.
+// None of the service's own routes can be taken for a SCIM endpoint below the base path of an import.
 func TestFormerPaths_shadowNoRoute(t *testing.T) {
 	all := &server{Deps: Deps{Phone: new(phone.Service), Apps: new(apps.Service), Local: new(local.Service), OAuth: new(oauth.Service)}}
 	for _, r := range all.routes() {
@@ -19,14 +20,11 @@ func TestFormerPaths_shadowNoRoute(t *testing.T) {
 			continue
 		}
 		segments := strings.Split(r.path, "/")
-		for i, segment := range segments {
-			if strings.HasPrefix(segment, ":") {
-				segments[i] = "Users"
+		for i := 2; i < len(segments); i++ {
+			endpoint := strings.HasPrefix(segments[i], ":") || slices.ContainsFunc(scimEndpoints, func(e string) bool { return strings.EqualFold(e, segments[i]) })
+			if base := strings.Join(segments[:i], "/"); endpoint && directory.ValidateSCIMPath(base) == nil {
+				t.Errorf("%s may be taken for SCIM below %s: add its first segment to ownRoots in package directory", r.path, base)
 			}
-		}
-		// It has no engine: to ask for an organization is a panic.
-		if to, ok := (formerPaths{}).usualPath(httptest.NewRequest(r.method, strings.Join(segments, "/"), nil), "Bearer old"); ok {
-			t.Errorf("%s leads to %s", r.path, to)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func ValidateSCIMID(id string) error {
 // ownRoots are the first segments of the service's own paths.
 var ownRoots = []string{
 	".well-known", "account", "api", "auth", "backchannel-logout", "console", "enter", "frontchannel-logout", "language", "login", "logout",
-	"oauth", "oidc", "revoke", "signin-oidc", "static",
+	"oauth", "oidc", "organizations", "region", "revoke", "signin-oidc", "static",
 }
 
 // ValidateSCIMPath wants "/" or a path without a slash at its end. Below the service's own paths it must have a segment that none of them has.

@@ -429,7 +429,7 @@ func TestImport_usage(t *testing.T) {
 	s.run("org", "create", "beta")
 	s.fails(2, "name the files", "import")
 	s.fails(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
-	s.fails(2, "addresses of its own", "import", "--organization", "acme", "--scim-path", "/api/v1/organizations/x")
+	s.fails(2, "addresses of its own", "import", "--organization", "acme", "--scim-path", "/organizations/x")
 	s.fails(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
 	s.fails(1, "give --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
 	hash := strings.Repeat("ab", 32)
