@@ -37,14 +37,19 @@ func Go(t *testing.T) Application {
 	return Application{"app", "/callback", []string{binary}}
 }
 
-// Database starts a server with the examples' tables, and returns its address. more are statements that add rows.
+// Database returns the address of a new Server.
 func Database(t *testing.T, more ...string) string {
+	t.Helper()
+	return Server(t, more...).URL("postgres", "postgres")
+}
+
+// Server starts a PostgreSQL with the examples' tables. more are statements that add rows.
+func Server(t *testing.T, more ...string) *postgres.Server {
 	t.Helper()
 	server, err := postgres.New(t.Context())
 	check(t, err)
 	t.Cleanup(func() { _ = server.Close() })
-	address := server.URL("postgres", "postgres")
-	db, err := pgx.Connect(t.Context(), address)
+	db, err := pgx.Connect(t.Context(), server.URL("postgres", "postgres"))
 	check(t, err)
 	defer db.Close(t.Context())
 	var statements []string
@@ -55,7 +60,7 @@ func Database(t *testing.T, more ...string) string {
 	}
 	_, err = db.Exec(t.Context(), strings.Join(append(statements, more...), ";\n"))
 	check(t, err)
-	return address
+	return server
 }
 
 // Start registers the application with the operator's API of a region, runs it until the test ends, and returns its address.

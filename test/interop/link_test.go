@@ -21,6 +21,9 @@ func TestRecipes_link(t *testing.T) {
 		}
 		defer db.Close(t.Context())
 		claims := map[string]any{"iss": issuer, "sub": subject, "email": email, "email_verified": true}
+		if subject == "alan" {
+			claims["reference_id"] = "2"
+		}
 		if customer != "" {
 			claims["organization"] = map[string]any{"reference_id": customer}
 		}
@@ -30,7 +33,7 @@ func TestRecipes_link(t *testing.T) {
 		}
 		return fmt.Sprintf("row %d.", id)
 	}
-	for _, login := range []string{"ada", "newcomer"} {
+	for _, login := range []string{"ada", "alan", "newcomer"} {
 		var wait sync.WaitGroup
 		rows := make([]string, 8)
 		for i := range rows {
@@ -38,7 +41,7 @@ func TestRecipes_link(t *testing.T) {
 		}
 		wait.Wait()
 		for _, row := range rows {
-			if row != rows[0] || !strings.HasPrefix(row, "row ") || (row == "row 1.") != (login == "ada") {
+			if row != rows[0] || !strings.HasPrefix(row, "row ") || (row == "row 1.") != (login == "ada") || (row == "row 2.") != (login == "alan") {
 				t.Fatalf("%s gets %q", login, rows)
 			}
 		}

@@ -9,16 +9,37 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"domicile/oidc/oidctest"
 	"domicile/test/example"
+	"domicile/test/postgres"
 	"domicile/test/region"
 )
 
 // recipe is an example application that runs once for each region, both with the same users table.
-type recipe struct{ name, us, eu string }
+type recipe struct {
+	name, us, eu string
+	database     *postgres.Server
+}
+
+// sql runs a statement in the recipe's database, and returns the first column.
+func (r recipe) sql(t *testing.T, statement string) []int64 {
+	t.Helper()
+	db, err := pgx.Connect(t.Context(), r.database.URL("postgres", "postgres"))
+	check(t, err)
+	defer db.Close(t.Context())
+	rows, err := db.Query(t.Context(), statement)
+	check(t, err)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[int64])
+	check(t, err)
+	return ids
+}
 
 // TestRecipes runs the applications of docs/recipes against `domicile dev`. In their tables Acme is customer 1. Ada has row 1, Alan row 2
 // with an old address, and row 3 has an address that is in none of Acme's domains.
@@ -26,7 +47,6 @@ func TestRecipes(t *testing.T) {
 	l := newLaptop(t)
 	l.command(t, "org", "update", "acme", "--reference-id", "1")
 	acme := "/organizations/" + l.Regions[0].Organizations[0].ID
-	refer(t, l.operator(0), acme, l.person(t, "alan"), "2")
 	var recipes []recipe
 	for _, a := range []example.Application{
 		{Name: "nextjs", Callback: "/api/auth/callback/domicile", Command: []string{"npm", "start"}},
@@ -34,8 +54,9 @@ func TestRecipes(t *testing.T) {
 		{Name: "express", Callback: "/callback", Command: []string{"npm", "start"}},
 		example.Go(t),
 	} {
-		database := example.Database(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example')")
-		recipes = append(recipes, recipe{a.Name, a.Start(t, l.operator(0), database), a.Start(t, l.operator(1), database)})
+		server := example.Server(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
+		database := server.URL("postgres", "postgres")
+		recipes = append(recipes, recipe{a.Name, a.Start(t, l.operator(0), database), a.Start(t, l.operator(1), database), server})
 	}
 	each := func(what string, test func(*testing.T, recipe)) {
 		for _, r := range recipes {
@@ -63,17 +84,52 @@ func TestRecipes(t *testing.T) {
 	})
 
 	ada, alan := l.visitor("ada"), l.visitor("alan")
-	each("linked by address and organization", func(t *testing.T, r recipe) {
+	each("another address and no reference id give a new row", func(t *testing.T, r recipe) {
+		alan.press(t, r.us, "Sign in").shows(t, "User 103: alan@acme.example")
+	})
+	each("linked by address and organization, whatever columns are required", func(t *testing.T, r recipe) {
+		r.sql(t, "ALTER TABLE users ADD password_hash text NOT NULL DEFAULT ''")
+		r.sql(t, "ALTER TABLE users ALTER password_hash DROP DEFAULT")
 		ada.press(t, r.us, "Sign in").shows(t, "User 1: ada@acme.example", "Organization: Acme", "Roles: owner", "Engineering: member", "IT: member")
 	})
-	each("linked by reference id", func(t *testing.T, r recipe) {
-		alan.press(t, r.us, "Sign in").shows(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
+	refer(t, l.operator(0), acme, l.person(t, "alan"), "2")
+	each("a reference id moves the link", func(t *testing.T, r recipe) {
+		alan.walk(t, r.us).shows(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
+	})
+	t.Run("the mirror's join on sub finds all who signed in", func(t *testing.T) {
+		r, file := recipes[0], filepath.Join(t.TempDir(), "postgres-url")
+		check(t, os.WriteFile(file, []byte(r.database.URL("postgres", "postgres")), 0o600))
+		l.command(t, "mirror", "--once", "--to-file", file)
+		manual, err := os.ReadFile("../../docs/mirror.md")
+		check(t, err)
+		blocks := regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(string(manual), 2)
+		query := blocks[0][1][:strings.LastIndex(blocks[0][1], "JOIN")] + blocks[1][1]
+		if ids := r.sql(t, "SELECT id FROM ("+query+") joined ORDER BY id"); !slices.Equal(ids, []int64{1, 2, 102}) {
+			t.Errorf("it finds the rows %v", ids)
+		}
+	})
+
+	each("going back without signing in", func(t *testing.T, r recipe) {
+		v := l.visitor("ada")
+		v.fields = nil
+		end := v.pressOn(t, v.press(t, r.us, "Sign in"), "Back to the application")
+		end.isSignedOut(t)
+		end.shows(t, "Sign-in did not succeed.")
+	})
+	each("a restart of the database", func(t *testing.T, r recipe) {
+		ada.walk(t, r.us).shows(t, "User 1:") // leaves an idle connection
+		check(t, r.database.Kill())
+		check(t, r.database.Start(t.Context()))
+		for until := time.Now().Add(5 * time.Second); ada.walk(t, r.us).status != http.StatusOK && time.Now().Before(until); {
+			time.Sleep(100 * time.Millisecond) // a pool may hand out a broken connection once
+		}
+		ada.walk(t, r.us).shows(t, "User 1:")
 	})
 
 	check(t, l.operator(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
 	check(t, l.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+l.person(t, "alan")+"/roles/auditor", map[string]any{}, nil))
 	replace(t, l, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
-	refer(t, l.operator(0), acme, l.person(t, "alan"), "3")
+	refer(t, l.operator(0), acme, l.person(t, "alan"), "100") // a row of another customer
 	each("the next page has a new role, and the same row", func(t *testing.T, r recipe) {
 		alan.walk(t, r.us).shows(t, "User 2: turing@acme.example", "Roles: member, auditor")
 	})
@@ -95,6 +151,13 @@ func TestRecipes(t *testing.T) {
 		}
 	})
 
+	each("signing out without a session", func(t *testing.T, r recipe) {
+		v := l.visitor("ada")
+		stale := v.press(t, r.us, "Sign in")
+		v.pressOn(t, stale, "Sign out").isSignedOut(t)
+		v.pressOn(t, stale, "Sign out").isSignedOut(t)
+	})
+
 	t.Run("TypeScript signs somebody out", func(t *testing.T) {
 		browsers := []*visitor{everywhere(t, "mallory", "User 102:"), everywhere(t, "mallory", "User 102:")}
 		var made struct{ Key string }
@@ -108,6 +171,12 @@ func TestRecipes(t *testing.T) {
 			browsers[1].walk(t, r.us).isSignedOut(t)
 			ada.walk(t, r.us).shows(t, "User 1:")
 		}
+	})
+
+	check(t, l.scim().Do(t.Context(), http.MethodDelete, "/Users/"+l.person(t, "alan"), nil, nil))
+	refer(t, l.operator(0), acme, provision(t, l.scim(), "alan", "alan@acme.example"), "2")
+	each("deleted and created again, with the reference id", func(t *testing.T, r recipe) {
+		l.visitor("alan").press(t, r.us, "Sign in").shows(t, "User 2: alan@acme.example")
 	})
 
 	l.stop()
@@ -180,9 +249,16 @@ var (
 // press opens a page, and walks on from its link or button with a label.
 func (v *visitor) press(t *testing.T, address, label string) page {
 	t.Helper()
-	at := v.walk(t, address)
-	if link := linkTag.FindStringSubmatch(at.body); link != nil && link[2] == label {
-		return v.walk(t, resolve(t, at.url, link[1]))
+	return v.pressOn(t, v.walk(t, address), label)
+}
+
+// pressOn is press on a page that is open already.
+func (v *visitor) pressOn(t *testing.T, at page, label string) page {
+	t.Helper()
+	for _, link := range linkTag.FindAllStringSubmatch(at.body, -1) {
+		if link[2] == label {
+			return v.walk(t, resolve(t, at.url, html.UnescapeString(link[1])))
+		}
 	}
 	form := formTag.FindStringSubmatch(at.body)
 	if form == nil || !strings.Contains(form[2], label) {
@@ -199,7 +275,7 @@ func (v *visitor) press(t *testing.T, address, label string) page {
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, resolve(t, at.url, attributes(form[1])["action"]), &body)
 	check(t, err)
 	request.Header.Set("Content-Type", parts.FormDataContentType())
-	request.Header.Set("Origin", address)
+	request.Header.Set("Origin", at.url.Scheme+"://"+at.url.Host)
 	return v.send(t, request)
 }
 

@@ -5,6 +5,7 @@ import (
 	"html/template"
 	"log"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 
@@ -34,12 +35,12 @@ type user struct {
 }
 
 var page = template.Must(template.New("").Parse(`<!doctype html><html lang="en"><title>Example</title>
-{{with .}}<p>User {{.ID}}: {{.Claims.email}}</p>
+{{with .User}}<p>User {{.ID}}: {{.Claims.email}}</p>
 {{with .Claims}}<p>Organization: {{.organization.name}}</p>
 <p>Roles: {{.organization_role}}{{range .organization_roles}}, {{.}}{{end}}</p>
 <ul>{{range .teams}}<li>{{.name}}: {{.role}}</li>{{end}}</ul>{{end}}
 <form method="post" action="/logout"><button>Sign out</button></form>
-{{else}}<a href="/login">Sign in</a>{{end}}</html>
+{{else}}{{if .Failed}}<p>Sign-in did not succeed.</p>{{end}}<a href="/login">Sign in</a>{{end}}</html>
 `))
 
 func (a *app) home(w http.ResponseWriter, r *http.Request) {
@@ -55,7 +56,18 @@ func (a *app) home(w http.ResponseWriter, r *http.Request) {
 	if u == nil {
 		a.endSession(w, r)
 	}
-	_ = page.Execute(w, u)
+	_ = page.Execute(w, map[string]any{"User": u, "Failed": r.URL.Query().Has("error")})
+}
+
+// refused sends somebody whom the region did not sign in to the first page.
+func refused(w http.ResponseWriter, r *http.Request, code, _, _ string) {
+	http.Redirect(w, r, "/?error="+url.QueryEscape(code), http.StatusSeeOther)
+}
+
+// failed does the same for a callback that is stale, or whose code gives no tokens.
+func failed(w http.ResponseWriter, r *http.Request, why, _ string) {
+	log.Print(why)
+	refused(w, r, "failed", "", "")
 }
 
 // startSession gives the browser a new session, and sends it to the first page.

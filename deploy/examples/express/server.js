@@ -16,6 +16,7 @@ app.use(session({ secret: process.env.APP_SECRET, resave: false, saveUninitializ
 app.use(signIn);
 app.get("/", async (req, res) => {
   const user = await currentUser(req);
-  res.send(`<!doctype html><html lang="en"><title>Example</title>${user ? page(user) : '<a href="/login">Sign in</a>'}</html>`);
+  const welcome = `${req.query.error ? "<p>Sign-in did not succeed.</p>" : ""}<a href="/login">Sign in</a>`;
+  res.send(`<!doctype html><html lang="en"><title>Example</title>${user ? page(user) : welcome}</html>`);
 });
 app.listen(process.env.PORT ?? 3000, "127.0.0.1");

@@ -8,8 +8,7 @@ const region = await oidc.discovery(new URL(APP_ISSUER), APP_CLIENT_ID, APP_CLIE
 export const signIn = Router();
 
 signIn.get("/login", async (req, res) => {
-  req.session.verifier = oidc.randomPKCECodeVerifier();
-  const code_challenge = await oidc.calculatePKCECodeChallenge(req.session.verifier);
+  const code_challenge = await oidc.calculatePKCECodeChallenge((req.session.verifier = oidc.randomPKCECodeVerifier()));
   const query = { redirect_uri: `${APP_URL}/callback`, scope: "openid profile email", code_challenge, code_challenge_method: "S256" };
   res.redirect(oidc.buildAuthorizationUrl(region, query).href);
 });
@@ -20,6 +19,7 @@ signIn.get("/callback", async (req, res) => {
   req.session.tokens = tokens;
   res.redirect("/");
 });
+signIn.use("/callback", (e, req, res, next) => (e.error ? res.redirect(`/?error=${encodeURIComponent(e.error)}`) : next(e)));
 
 signIn.post("/logout", (req, res) => {
   const query = { id_token_hint: req.session.tokens?.id_token ?? "", post_logout_redirect_uri: `${APP_URL}/` };

@@ -23,6 +23,8 @@ def callback() -> Response:
     session["refresh_token"] = region.authorize_access_token()["refresh_token"]
     return redirect("/")
 
+app.register_error_handler(OAuthError, lambda e: redirect("/?" + urlencode({"error": e.error})))
+
 def fresh_tokens() -> dict[str, Any]:
     if "refresh_token" in session:
         with suppress(OAuthError):  # the session has ended
@@ -30,10 +32,9 @@ def fresh_tokens() -> dict[str, Any]:
     return {}
 
 def current_user() -> dict[str, Any] | None:
-    if not (tokens := fresh_tokens()):
-        return None
-    claims = region.parse_id_token(tokens, nonce=None)
-    return query_row("SELECT * FROM user_of(%s)", Jsonb(claims)) | {"claims": claims}
+    tokens = fresh_tokens()
+    claims = region.parse_id_token(tokens, nonce=None) if tokens else None
+    return query_row("SELECT * FROM user_of(%s)", Jsonb(claims)) | {"claims": claims} if claims else None
 
 @app.post("/logout")
 def logout() -> Response:

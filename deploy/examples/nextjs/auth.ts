@@ -7,6 +7,7 @@ const { APP_ISSUER: issuer, APP_CLIENT_ID: clientId, APP_CLIENT_SECRET: clientSe
 
 export const { handlers, auth, signIn, signOut } = NextAuth({
   providers: [{ id: "domicile", name: "Domicile", type: "oidc", issuer, clientId, clientSecret }],
+  pages: { signIn: "/", error: "/" }, // a failed sign-in ends at /?error=…
   callbacks: {
     // Runs for each auth(). null signs the person out.
     async jwt({ token: { refresh_token }, account }) {

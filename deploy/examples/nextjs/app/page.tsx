@@ -11,9 +11,10 @@ async function logout(): Promise<void> {
   await signOutEverywhere();
 }
 
-export default async function Home(): Promise<ReactNode> {
+export default async function Home({ searchParams }: { searchParams: Promise<{ error?: string }> }): Promise<ReactNode> {
   const session = await auth();
-  if (!session) return <form action={login}><button>Sign in</button></form>;
+  const { error } = await searchParams;
+  if (!session) return <form action={login}>{error && <p>Sign-in did not succeed.</p>}<button>Sign in</button></form>;
   const { user, claims } = session;
   return (
     <>
