@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
 	"slices"
 	"time"
@@ -141,6 +142,9 @@ func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewCon
 	return err
 }
 
+// never is a time that no ledger reaches.
+const never directory.Time = 1 << 62
+
 // importEndpoint takes over a SCIM endpoint. It is live already, so it does not wait for sign-in to be. The token comes last: it opens the endpoint.
 func (s *Service) importEndpoint(ctx context.Context, at api.At, in *api.ImportSCIM, row *api.ImportOutcome) error {
 	o, err := s.provisioned(ctx, at)
@@ -172,8 +176,16 @@ func (s *Service) importEndpoint(ctx context.Context, at api.At, in *api.ImportS
 		}
 	}
 	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
-	_, err = s.Propose(ctx, at, &command.CreateToken{Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}}})
-	if directory.KindOf(err) == directory.KindConflict {
+	_, err = s.Propose(ctx, at, &command.CreateToken{
+		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}},
+		// An organization imports a token once, so that revoking it lasts.
+		Consume: sha256.Sum256(append([]byte("imported token\x00"+at.Organization), hash...)), ConsumeExpiry: never,
+	})
+	switch directory.KindOf(err) {
+	case directory.KindReplayed:
+		return directory.Errorf(directory.KindConflict, "token_sha256", "this token was imported before and has been revoked, so it does not come back: "+
+			"import without it, and give the identity provider a new one (domicile token create)")
+	case directory.KindConflict:
 		return directory.Errorf(directory.KindConflict, "token_sha256", "another organization has this token, and the token is what tells them apart")
 	}
 	return err

@@ -105,7 +105,7 @@ func (p *Part) identify(id directory.ResourceID, scimID string) error {
 }
 
 func tooLate() error {
-	return refuse("the identity provider calls here already, and may have deleted it; to import it all the same, revoke the SCIM token first")
+	return refuse("the identity provider calls here already, and may have deleted it; to import it all the same, revoke the SCIM token, and create a new one afterwards")
 }
 
 func refuse(format string, args ...any) error {

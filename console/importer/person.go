@@ -57,7 +57,7 @@ func (p *Part) find(a *arrival) (*directory.User, error) {
 	referred, _ := o.ByReferenceID(directory.OfUser, a.ReferenceID)
 	for _, id := range []directory.ResourceID{provisioned, directory.ResourceID(referred), directory.ResourceID(a.ID), p.derivedID(a)} {
 		if user, ok := o.User(id); ok {
-			return user, nil
+			return user, p.agrees(user, a)
 		}
 		if o.Taken(id) || p.Draft.view.Erased(id) {
 			return nil, refuse("the person was deleted here")
@@ -79,6 +79,22 @@ func (p *Part) find(a *arrival) (*directory.User, error) {
 		return nil, refuse("somebody with this address was deleted here")
 	}
 	return nil, nil
+}
+
+// agrees refuses a row that has one person's id and another one's name or address: nobody can tell who is to get its roles.
+func (p *Part) agrees(user *directory.User, a *arrival) error {
+	o := p.now()
+	other, taken := o.UserByName(a.UserNameKey)
+	if !taken && len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
+		for other = range o.UsersByEmail(a.Emails[0]) {
+			taken = true
+			break
+		}
+	}
+	if taken && other.ID != user.ID && !slices.Contains(user.Emails, a.UserNameKey) {
+		return refuse("the id is that of %s, and the address or user name is somebody else's", user.UserName)
+	}
+	return nil
 }
 
 // derivedID is the same for a row in each run, so that who was erased does not come again. Empty: the row has no id to derive it from.
@@ -185,9 +201,10 @@ func (p *Part) giveRoles(user *directory.User, roles []string, row *api.ImportOu
 	}
 }
 
-// give gives something by hand, unless the person has something about the same.
+// give gives something by hand, unless the person has it or a higher role in its place.
 func (p *Part) give(user *directory.User, grant command.Grant, row *api.ImportOutcome, what string) {
-	if _, has := p.now().Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role}); !has {
+	old, has := p.now().Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role})
+	if !has || old.Role.Rank() < grant.Role.Rank() {
 		p.may(&command.ChangeGrants{Put: []command.Grant{grant}}, row, what)
 	}
 }

@@ -34,7 +34,9 @@ func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
 	case err != nil:
 	case p.now().Has(directory.OfTeam, string(found.id)):
 		row.ID = string(found.id)
-		err = p.refer(directory.OfTeam, row.ID, in.ReferenceID)
+		if twins := p.noteTwins(found.id, row); !twins || found.group == "" { // the other one may have the reference id
+			err = p.refer(directory.OfTeam, row.ID, in.ReferenceID)
+		}
 	case in.ReferenceID != "":
 		note(row, "without its reference id: by the organization's rules the group makes no team")
 	}
@@ -44,14 +46,54 @@ func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
 	return found, nil
 }
 
+// noteTwins tells where a group's team stands beside one of its name that was made by hand. The provider cannot take anybody out of that one.
+func (p *Part) noteTwins(id directory.TeamID, row *api.ImportOutcome) bool {
+	own, _ := access.Find(p.now(), id)
+	if !own.Twin {
+		return false
+	}
+	var byHand directory.TeamID
+	byGroup := false
+	for other := range access.Teams(p.now(), own.Key) {
+		if other.Key != own.Key {
+			break
+		}
+		if byGroup = byGroup || other.Group != nil; other.Group == nil {
+			byHand = other.ID
+		}
+	}
+	twins := byGroup && byHand != ""
+	if twins {
+		note(row, "two teams have this name, and whom the identity provider removes from its group stays in the other one: "+
+			"run domicile team delete %s %s, then import your table and the SCIM lists in one run", p.now().Record().Slug, byHand)
+	}
+	return twins
+}
+
+// present stands for a team that is here. Where the identity provider's group makes it, the provider's people are in it by that group:
+// a place by hand would outlast their removal.
+func present(t access.Team) team {
+	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
+		return team{id: t.ID, group: t.Group.ID}
+	}
+	return team{id: t.ID}
+}
+
 // teamByHand finds a team by its reference id or name, or makes it.
 func (p *Part) teamByHand(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
 	o := p.now()
 	if id, known := o.ByReferenceID(directory.OfTeam, in.ReferenceID); known {
-		if !o.Has(directory.OfTeam, id) {
+		own, there := access.Find(o, directory.TeamID(id))
+		if !there {
 			return team{}, refuse("the team was deleted here")
 		}
-		return team{id: directory.TeamID(id)}, nil
+		for other := range access.Teams(o, fields.DisplayNameKey) {
+			if other.Key == fields.DisplayNameKey && other.Key != own.Key {
+				return team{}, refuse("the id is that of team %q, and the name is another team's", own.Name)
+			}
+			break
+		}
+		return present(own), nil
 	}
 	if fields.DisplayName == "" {
 		return team{}, refuse("the team has no name, and none with its id is here")
@@ -63,7 +105,7 @@ func (p *Part) teamByHand(in *api.ImportTeam, fields *command.GroupFields, row *
 		if other.Twin {
 			return team{}, refuse("several teams here have this name")
 		}
-		return team{id: other.ID}, nil
+		return present(other), nil
 	}
 	if err := directory.ValidateText("name", fields.DisplayName); err != nil {
 		return team{}, err

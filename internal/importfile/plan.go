@@ -37,6 +37,7 @@ type Plan struct {
 	options Options
 	known   map[string]*Organization
 	slugs   map[string]bool
+	read    map[string]bool // the fields that a table had
 }
 
 // Source says where something stands in the files, and what it is called there.
@@ -91,7 +92,7 @@ type key struct{ field, value string }
 
 // Read reads files of any of the formats, which it tells by their content. The error is about a file that cannot be read at all.
 func Read(files []File, options Options) (*Plan, error) {
-	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool)}
+	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), read: make(map[string]bool)}
 	var realms keycloak
 	var lists scimLists
 	for _, file := range files {
@@ -108,7 +109,7 @@ func Read(files []File, options Options) (*Plan, error) {
 			return nil, fmt.Errorf("%s: %w", file.Name, err)
 		}
 	}
-	if err := errors.Join(realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
+	if err := errors.Join(p.checkChosen(), realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
 		return nil, err
 	}
 	return p, nil
@@ -117,6 +118,7 @@ func Read(files []File, options Options) (*Plan, error) {
 // readJSON reads one document, a list of them, or several in a row, as pages are saved one after the other.
 func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
+	position := 0 // of a document in the file
 	for decoder.More() {
 		var value json.RawMessage
 		if err := decoder.Decode(&value); err != nil {
@@ -129,12 +131,13 @@ func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) erro
 			}
 		}
 		for _, document := range documents {
+			position++
 			var kind struct{ Realm string }
 			var err error
 			if _ = json.Unmarshal(document, &kind); kind.Realm != "" {
 				err = realms.read(name, document)
 			} else {
-				err = lists.read(name, document)
+				err = lists.read(name, position, document)
 			}
 			if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 				return fmt.Errorf("%s must not be a JSON %s", cmp.Or(wrong.Field, "a document"), wrong.Value)

@@ -86,6 +86,9 @@ func TestTable_refusedRows(t *testing.T) {
 		`"1,23457E+17",b@a.example,1`:     "a spreadsheet has changed",
 		`"4,711",b@a.example,1`:           "a spreadsheet has changed",
 		"4711.0,b@a.example,1":            "a spreadsheet has changed",
+		"#N/A,b@a.example,1":              "id #N/A has a spreadsheet's error",
+		"#BEZUG!,b@a.example,1":           "a spreadsheet's error",
+		"2,#NAME?,1":                      "email #NAME? has",
 		"1,b@a.example,1":                 "f:2 has the same id and another address",
 		"2,A@a.example,1":                 "f:2 has the same address and another id",
 		"1,a@a.example,0":                 "only one of the two is active",
@@ -102,6 +105,32 @@ func TestTable_refusedRows(t *testing.T) {
 			len(p.Organizations[0].People) != 1 {
 			t.Errorf("%s: %+v, want %q", row, p.Findings, why)
 		}
+	}
+}
+
+func TestTable_errorsAreNoTeams(t *testing.T) {
+	p := read(t, acme, "email,team,teams,unread\na@a.example,#N/A,,\nb@a.example,,A;#REF!,\nc@a.example,#general,,#N/A\n")
+	if o := p.Organizations[0]; len(o.People) != 1 || len(o.Teams) != 1 || o.Teams[0].What != "#general" {
+		t.Error(requests(p))
+	}
+}
+
+func TestTable_chosenColumnIsMissing(t *testing.T) {
+	chosen := Options{Organization: "acme", Columns: map[string]string{"email": "Contact"}}
+	if _, err := tryRead(chosen, "id,email,team\n1,a@a.example,A\n"); err == nil || !strings.Contains(err.Error(), "--column email=Contact: no table") {
+		t.Error(err)
+	}
+	read(t, chosen, "id,contact\n1,a@a.example\n", "id,team\n1,A\n")
+}
+
+func TestSCIMLists_asExported(t *testing.T) {
+	const users = `[{"id":"1","userName":"a"},{"id":"2","userName":"b"}]`
+	p := read(t, acme, users, `[{"id":"1","displayName":"G"}]`)
+	if where := p.Organizations[0].People[1].Where; where != "f:#2" || len(p.Findings) != 1 || !strings.Contains(p.Findings[0].Why, "come empty") {
+		t.Errorf("the second user is at %s: %+v", where, p.Findings)
+	}
+	if p = read(t, acme, users, `[{"id":"1","displayName":"G","members":[]}]`); len(p.Findings) != 0 {
+		t.Errorf("%+v", p.Findings)
 	}
 }
 

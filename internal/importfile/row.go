@@ -26,6 +26,23 @@ func (r *row) name(field string) string {
 // reformatted are numbers as spreadsheets show them: 1.2E+11, 1,234,567, 4711.0.
 var reformatted = regexp.MustCompile(`^(\d([.,]\d+)?[eE]\+\d+|\d{1,3}([., '’\x{a0}\x{202f}]\d{3})+([.,]0+)?|\d+[.,]0+)$`)
 
+// failed is what spreadsheets show in place of a value, in some languages: #N/A, #REF!, #NAME?, Err:502, and ##### in a narrow column.
+var failed = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?[\p{Lu}/0]{3,12}[!?]|#{3,}|Err:\d{3})$`)
+
+// checkCells refuses a row with a formula's error in a column that is read: all such rows would be one person, or in one team.
+func (r *row) checkCells() error {
+	var wrong []string
+	for field := range r.columns {
+		if cell := r.get(field); failed.MatchString(cell) || field == "teams" && slices.ContainsFunc(list(cell), failed.MatchString) {
+			wrong = append(wrong, field+" "+directory.Cut(cell, 40))
+		}
+	}
+	if len(wrong) > 0 {
+		return fmt.Errorf("%s has a spreadsheet's error in place of a value: mend the formula, or empty the cell", slices.Min(wrong))
+	}
+	return nil
+}
+
 // checkIDs refuses ids that are not what the database has: they would lead to somebody else's row.
 func (r *row) checkIDs() error {
 	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
@@ -43,7 +60,7 @@ func (r *row) checkIDs() error {
 
 // addRow adds what a row says: of an organization, its connection, a person, teams, and that the person is in these.
 func (p *Plan) addRow(r *row) error {
-	if err := r.checkIDs(); err != nil {
+	if err := cmp.Or(r.checkCells(), r.checkIDs()); err != nil {
 		return err
 	}
 	if isSet(r.get("deleted")) {

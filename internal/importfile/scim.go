@@ -32,6 +32,9 @@ type scimResource struct {
 	rest  json.RawMessage
 }
 
+// linked reports whether a resource says anything of memberships, if only that it has none.
+func (r *scimResource) linked() bool { return r.Members != nil || r.Groups != nil }
+
 type scimLink struct {
 	Value scimID
 	Type  string
@@ -50,7 +53,7 @@ func (id *scimID) UnmarshalJSON(value []byte) error {
 	return json.Unmarshal(value, (*string)(id))
 }
 
-func (l *scimLists) read(name string, document json.RawMessage) error {
+func (l *scimLists) read(name string, position int, document json.RawMessage) error {
 	var list struct {
 		Resources    []json.RawMessage
 		TotalResults *int
@@ -61,7 +64,7 @@ func (l *scimLists) read(name string, document json.RawMessage) error {
 		return err
 	}
 	if list.ID != nil {
-		list.Resources = []json.RawMessage{document}
+		list.Resources, list.StartIndex = []json.RawMessage{document}, position
 	} else if list.Resources == nil && list.TotalResults == nil {
 		return errors.New("this is neither a realm of Keycloak nor a SCIM ListResponse")
 	}
@@ -139,6 +142,10 @@ func (l *scimLists) addTo(p *Plan) error {
 		}
 	}
 	l.addMembers(o)
+	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).linked) {
+		p.leaveOut(Source{Where: l.groups[0].where}, "the groups come empty: no group has members, and no user has groups. "+
+			"Save the lists without excludedAttributes; those of domicile org export have no memberships")
+	}
 	return errors.Join(l.complete("users", l.users, l.totals[false]), l.complete("groups", l.groups, l.totals[true]))
 }
 

@@ -234,10 +234,21 @@ func (p *Plan) columnsOf(header []string) (columns map[string]int, err error) {
 	return columns, err
 }
 
+// checkChosen wants each column that the options name in one of the tables at least.
+func (p *Plan) checkChosen() error {
+	for _, field := range Fields() {
+		if chosen := p.options.Columns[field]; chosen != "" && !p.read[field] {
+			return fmt.Errorf("--column %s=%s: no table has such a column", field, chosen)
+		}
+	}
+	return nil
+}
+
 // checkHeader wants columns that rows can be told by, and says which are not read.
 func (p *Plan) checkHeader(name string, header []string, columns map[string]int) error {
 	r := row{columns: columns}
 	for _, field := range Fields() {
+		p.read[field] = p.read[field] || r.has(field)
 		if chosen := p.options.Columns[field]; chosen != "" && !r.has(field) {
 			p.leaveOut(Source{Where: name}, fmt.Sprintf("there is no column %q for %s", chosen, field))
 		}

@@ -175,7 +175,7 @@ func (e *export) run(ctx context.Context) (err error) {
 	}
 	for _, kind := range []string{"Users", "Groups"} {
 		what := strings.ToLower(kind)
-		file := exportedFile{Name: "scim-" + what + ".json", Contents: what + " as the identity provider sent them, with all attributes (RFC 7643)"}
+		file := exportedFile{Name: "scim-" + what + ".json", Contents: what + " as the identity provider sent them, with all attributes but memberships (RFC 7643)"}
 		if err := e.list(ctx, file, api.Row{}, provisioned(ctx, e.client, e.path, kind)); err != nil {
 			return fmt.Errorf("%s: %w", file.Name, err)
 		}

@@ -423,6 +423,71 @@ func goOn(t *testing.T, idp identityProvider) {
 	idp.wantTeam("acme", "Sales", "rob@acme.example member", "dee@acme.example member")
 }
 
+func TestImport_revokedTokenStaysSo(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.run("org", "create", "beta")
+	args := []string{"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"), "--organization"}
+	idp := identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}
+	s.imports(0, append(args, "acme")...)
+	s.imports(0, append(args, "acme")...).want(t, "SCIM endpoints", map[string]int{"unchanged": 1})
+	idp.call(200, "GET", "/Users", "")
+	token, _ := s.ledgerView().TokenByHash(seal.HashToken(idp.token))
+	s.run("token", "revoke", "acme", string(token.ID), "--yes")
+	s.imports(1, append(args, "acme")...).says(t, "--organization", "has been revoked")
+	idp.call(401, "GET", "/Users", "")
+	s.imports(0, append(args, "beta")...) // it was given to the wrong organization
+}
+
+func TestImport_rowsAboutWhoIsThere(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	table := func(code int, content string) reported {
+		t.Helper()
+		return s.imports(code, writeFile(t, "t.csv", content), "--organization", "acme")
+	}
+	wantRole := func(id string, want directory.RoleID) {
+		t.Helper()
+		o, user := s.imported("acme", id)
+		if grant, ok := o.Grant(&directory.Grant{User: user.Number, Role: directory.RoleOwner}); !ok || grant.Role != want {
+			t.Errorf("%s has %+v, want %s", user.UserName, grant, want)
+		}
+	}
+	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
+	table(1, "id,email,role\n2,ann@acme.example,owner\n").says(t, "t.csv:2", "the id is that of bob@acme.example")
+	table(1, "id,team,team_id\n2,Sales,7\n").says(t, "t.csv:2", `the id is that of team "Ops"`)
+	wantRole("1", directory.RoleAdministrator)
+	wantRole("2", directory.RoleAdministrator)
+	s.wantTeam("acme", "Ops", "ann@acme.example member")
+
+	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").want(t, "people", map[string]int{"completed": 2})
+	table(0, "id,role,team,team_role\n1,admin,Ops,member\n").want(t, "people", map[string]int{"unchanged": 1})
+	wantRole("1", directory.RoleOwner)
+	s.wantTeam("acme", "Ops", "ann@acme.example administrator", "bob@acme.example administrator")
+}
+
+func TestImport_teamAndGroupOfOneName(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme", "--domain", "acme.example")
+	table := []string{writeFile(t, "t.csv", "id,email,team,team_id\n1,ann@acme.example,Sales,70\n3,cy@acme.example,Sales,70\n"), "--organization", "acme"}
+	lists := []string{
+		writeFile(t, "groups.json", savedGroups), writeFile(t, "users.json", savedUsers), "--organization", "acme",
+		"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"),
+	}
+	s.imports(0, table...)
+	o, _ := s.imported("acme", "1")
+	byHand, _ := o.ByReferenceID(directory.OfTeam, "70")
+	s.imports(0, lists...).says(t, "groups.json:#1", "domicile team delete acme "+byHand)
+	s.imports(0, append(lists, table[0])...).says(t, "groups.json:#1", "two teams have this name")
+
+	s.run("team", "delete", "acme", byHand, "--yes")
+	s.imports(0, append(lists, table[0])...)
+	s.imports(0, table...).want(t, "people", map[string]int{"unchanged": 2})
+	identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}.call(200, "PATCH", "/Groups/1",
+		fmt.Sprintf(patchOf, `{"op":"remove","path":"members[value eq \"1\"]"}`))
+	s.wantTeam("acme", "Sales", "cy@acme.example member")
+}
+
 func TestImport_usage(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
