@@ -3,6 +3,8 @@ package console
 import (
 	"context"
 	"encoding/json"
+	"slices"
+	"strings"
 
 	"domicile/console/ledger"
 	"domicile/fsm/directory"
@@ -49,6 +51,16 @@ func attributesOf(o *state.Organization) []string {
 		}
 	}
 	return names
+}
+
+// withholdable refuses a name that is new on the list and no attribute of the organization: a slip would withhold nothing, in silence.
+func withholdable(o *state.Organization, withheld []string) error {
+	for _, name := range withheld {
+		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) && !directory.Lists(attributesOf(o), name) {
+			return directory.Errorf(directory.KindInvalid, "withheld_attributes", "no schema of the organization has the attribute %q", name)
+		}
+	}
+	return nil
 }
 
 // listUserAttributes returns those of a user's attributes that the caller may see. Errors: KindNotFound.

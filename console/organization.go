@@ -163,10 +163,10 @@ func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.Organ
 	if err != nil {
 		return api.Organizations{}, err
 	}
-	if in.Slug != "" || in.ReferenceID != "" {
+	if in.Slug != "" || in.ReferenceID != nil {
 		o, ok := view.OrganizationBySlug(in.Slug)
-		if in.ReferenceID != "" {
-			o, ok = view.OrganizationByReferenceID(in.ReferenceID)
+		if in.ReferenceID != nil {
+			o, ok = view.OrganizationByReferenceID(*in.ReferenceID)
 		}
 		if ok && at.ActsIn(string(o.Record().ID)) && (in.Slug == "" || in.Slug == o.Record().Slug) {
 			return api.Organizations{Organizations: []api.Organization{s.showOrganization(o.Record())}}, nil
@@ -230,6 +230,9 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 			return err
 		}
 		if err := validateOrganization(&org); err != nil {
+			return err
+		}
+		if err := withholdable(o, org.Withheld); err != nil {
 			return err
 		}
 		if slices.Contains(in.Names(), "break_glass") { // those that are there may stay when their domain goes

@@ -98,7 +98,7 @@ type userQuery struct {
 	source                directory.Source // 0: whichever
 	active                *bool
 	prefix, named, search string
-	reference             string
+	reference             *string
 	access.Filter
 }
 
@@ -133,7 +133,8 @@ func anybody(users iter.Seq[*directory.User]) bool {
 // passes asks what costs least first.
 func (q *userQuery) passes(o *state.Organization, u *directory.User, now directory.Time) bool {
 	return (q.source == 0 || u.Source == q.source) && (q.active == nil || u.Active == *q.active) &&
-		(q.reference == "" || o.ReferenceID(directory.OfUser, string(u.ID)) == q.reference) && (q.search == "" || u.Mentions(q.search)) && q.Passes(o, u, now)
+		(q.reference == nil || *q.reference != "" && o.ReferenceID(directory.OfUser, string(u.ID)) == *q.reference) &&
+		(q.search == "" || u.Mentions(q.search)) && q.Passes(o, u, now)
 }
 
 // usersAfter returns the users after a position in the order that the query asks for, and how a position in that order is written. Some of
@@ -157,8 +158,8 @@ func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) 
 	}
 	position := func(u *directory.User) string { return directory.Pair(uint64(u.Source), uint32(u.Number)) }
 	switch {
-	case q.reference != "":
-		return userByReference(o, q.reference), position, nil
+	case q.reference != nil:
+		return userByReference(o, *q.reference), position, nil
 	case q.Filter != access.Filter{}:
 		return q.Candidates(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
 	case q.search != "":

@@ -98,7 +98,9 @@ func TestAttributes_goToThoseWhoListThem(t *testing.T) {
 		o.refused(a, http.StatusForbidden, "attributes")
 	}
 	o.refused(ask{method: "POST", path: "/api/v1/keys", body: `{"name":"x","rights":["people:read"],"attributes":["shoe_size"]}`}, http.StatusBadRequest, "attributes")
-	o.refused(ask{method: "PATCH", path: e.path, body: `{"withheld_attributes":["shoe_size"]}`}, http.StatusBadRequest, "withheld_attributes")
+	for _, slip := range []string{"shoe_size", "urn:acme:hr:levl"} {
+		o.refused(ask{method: "PATCH", path: e.path, body: `{"withheld_attributes":["` + slip + `"]}`}, http.StatusBadRequest, "withheld_attributes")
+	}
 }
 
 // Whoever matches rows by address needs to know whether the organization speaks for it.
@@ -134,7 +136,7 @@ func TestReferenceIDs(t *testing.T) {
 	put.token = o.keyWith(`"rights":["people:write"]`)
 	o.refused(put, http.StatusForbidden, "teams")
 
-	for value, want := range map[string]int{"7": 1, "8": 0} {
+	for value, want := range map[string]int{"7": 1, "8": 0, "": 0} {
 		query := "?reference_id=" + value
 		users, teams := answerOf[api.Users](o, ask{method: "GET", path: e.path + "/users" + query}), answerOf[api.Teams](o, ask{method: "GET", path: e.path + "/teams" + query})
 		if len(users.Users) != want || len(teams.Teams) != want || want == 1 && (users.Users[0].ID != ada || teams.Teams[0].ReferenceID != value) {
@@ -143,6 +145,10 @@ func TestReferenceIDs(t *testing.T) {
 	}
 	if found := answerOf[api.Organizations](o, ask{method: "GET", path: "/api/v1/organizations?reference_id=c1"}).Organizations; len(found) != 1 || found[0].Slug != "acme" {
 		t.Errorf("c1 finds %+v", found)
+	}
+
+	if found := answerOf[api.Organizations](o, ask{method: "GET", path: "/api/v1/organizations?reference_id="}).Organizations; len(found) != 0 {
+		t.Errorf("an empty id finds %+v", found)
 	}
 
 	from := o.events("/api/v1/events?after=latest").Next

@@ -63,12 +63,12 @@ func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (a
 }
 
 // candidates are the teams from a folded name on, or the one with a reference id.
-func candidates(o *state.Organization, from, reference string) iter.Seq[Team] {
-	if reference == "" {
+func candidates(o *state.Organization, from string, reference *string) iter.Seq[Team] {
+	if reference == nil {
 		return Teams(o, from)
 	}
 	return func(yield func(Team) bool) {
-		id, _ := o.ByReferenceID(directory.OfTeam, reference)
+		id, _ := o.ByReferenceID(directory.OfTeam, *reference)
 		if team, ok := Find(o, directory.TeamID(id)); ok {
 			yield(team)
 		}

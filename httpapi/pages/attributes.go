@@ -1,9 +1,6 @@
 package pages
 
 import (
-	"encoding/json"
-	"strings"
-
 	"domicile/internal/api"
 )
 
@@ -47,22 +44,10 @@ func (v *Visit) attributesOf(user string) ([]attributeShown, error) {
 	has, err := ask(v, api.Do.ListUserAttributes, api.None{}, user)
 	shown := make([]attributeShown, len(has.Attributes))
 	for i, a := range has.Attributes {
-		shown[i] = attributeShown{Name: a.Name, Value: legible(a.Value), Withheld: a.Withheld}
+		shown[i] = attributeShown{Name: a.Name, Value: a.Text(), Withheld: a.Withheld}
 		if a.Name == "manager" {
 			shown[i].Person = v.actor("user:"+shown[i].Value, map[string]doer{})
 		}
 	}
 	return shown, err
-}
-
-// legible returns a text, or a list of texts, without its quotes.
-func legible(value json.RawMessage) string {
-	one, several := "", []string(nil)
-	switch {
-	case json.Unmarshal(value, &one) == nil:
-		return one
-	case json.Unmarshal(value, &several) == nil:
-		return strings.Join(several, ", ")
-	}
-	return string(value)
 }

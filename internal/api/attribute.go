@@ -1,6 +1,9 @@
 package api
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"strings"
+)
 
 // AttributeOperations are those about the attributes of people.
 type AttributeOperations struct {
@@ -32,6 +35,18 @@ type UserAttribute struct {
 	Name     string          `json:"name"`
 	Value    json.RawMessage `json:"value"`
 	Withheld bool            `json:"withheld" doc:"The organization lets nobody have it."`
+}
+
+// Text returns the value as people read it: a text, or a list of texts, without quotes.
+func (a *UserAttribute) Text() string {
+	one, several := "", []string(nil)
+	switch {
+	case json.Unmarshal(a.Value, &one) == nil:
+		return one
+	case json.Unmarshal(a.Value, &several) == nil:
+		return strings.Join(several, ", ")
+	}
+	return string(a.Value)
 }
 
 // UserAttributes is a list of them.

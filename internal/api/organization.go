@@ -89,8 +89,8 @@ type Organizations struct {
 
 // OrganizationQuery asks for a page of organizations.
 type OrganizationQuery struct {
-	Slug        string `json:"slug" is:"length=63 text=slug" doc:"Only the organization with this slug."`
-	ReferenceID string `json:"reference_id" is:"length=128 text=word" flag:"reference-id" usage:"its id in your own database" doc:"Only the organization with this reference id."`
-	Search      string `json:"search" is:"length=200 text=name" doc:"Only organizations with this in their name, slug or a domain, in any letter case, or with this reference id."`
+	Slug        string  `json:"slug" is:"length=63 text=slug" doc:"Only the organization with this slug."`
+	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"its id in your own database" doc:"Only the organization with this reference id; an empty one finds none."`
+	Search      string  `json:"search" is:"length=200 text=name" doc:"Only organizations with this in their name, slug or a domain, in any letter case, or with this reference id."`
 	Paging
 }

@@ -39,10 +39,10 @@ type Teams struct {
 
 // TeamQuery asks for a page of an organization's teams, by name.
 type TeamQuery struct {
-	Prefix      string `json:"prefix" is:"text=name" flag:"prefix" usage:"how the name begins" doc:"Only teams whose name begins so, in any letter case."`
-	Search      string `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the name" doc:"Only teams with this in their name, in any letter case, with or without accents."`
-	ReferenceID string `json:"reference_id" is:"length=128 text=word" flag:"reference-id" usage:"the id in your own database" doc:"Only the team with this reference id."`
-	Names       bool   `json:"names" doc:"Only to name them: members stays 0. Counting takes long where teams are large."`
+	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"how the name begins" doc:"Only teams whose name begins so, in any letter case."`
+	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the name" doc:"Only teams with this in their name, in any letter case, with or without accents."`
+	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the id in your own database" doc:"Only the team with this reference id; an empty one finds none."`
+	Names       bool    `json:"names" doc:"Only to name them: members stays 0. Counting takes long where teams are large."`
 	Paging
 }
 

@@ -159,15 +159,15 @@ type RenamingCollision struct {
 
 // UserQuery asks for a page of an organization's users.
 type UserQuery struct {
-	Source      string `json:"source" is:"enum=scim|invited|root|jit" flag:"source" usage:"scim, invited, root or jit" doc:"Only users of this source."`
-	Active      *bool  `json:"active,omitempty" flag:"active" usage:"true or false" doc:"Only users that are active, or that are not."`
-	Prefix      string `json:"prefix" is:"text=name" flag:"prefix" usage:"how the user name begins" doc:"Only users whose user name begins so, in any letter case; they come by name."`
-	Search      string `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the user name, display name or address" doc:"Only users with this in their user name, display name or an address, in any letter case."`
-	Team        string `json:"team" is:"length=200 text=name" flag:"team" usage:"id or name of a team" doc:"Only users who are in this team, by whatever leads there; its id or its name."`
-	Role        string `json:"role" is:"length=63 text=slug" flag:"role" usage:"owner, administrator, member, or a role of the region" doc:"Only users with this role in the organization, by whatever leads there; of owner, administrator and member each has the highest only."`
-	Named       string `json:"named" is:"text=name" doc:"Only users with this user name or e-mail address, in any letter case; they come by name."`
-	ReferenceID string `json:"reference_id" is:"length=128 text=word" flag:"reference-id" usage:"the id in your own database" doc:"Only the user with this reference id."`
-	Order       string `json:"order" is:"enum=name" flag:"order" usage:"name: sorted by what lists call people" doc:"name: sorted by display name. Otherwise users come as they were made, which costs least."`
+	Source      string  `json:"source" is:"enum=scim|invited|root|jit" flag:"source" usage:"scim, invited, root or jit" doc:"Only users of this source."`
+	Active      *bool   `json:"active,omitempty" flag:"active" usage:"true or false" doc:"Only users that are active, or that are not."`
+	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"how the user name begins" doc:"Only users whose user name begins so, in any letter case; they come by name."`
+	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"part of the user name, display name or address" doc:"Only users with this in their user name, display name or an address, in any letter case."`
+	Team        string  `json:"team" is:"length=200 text=name" flag:"team" usage:"id or name of a team" doc:"Only users who are in this team, by whatever leads there; its id or its name."`
+	Role        string  `json:"role" is:"length=63 text=slug" flag:"role" usage:"owner, administrator, member, or a role of the region" doc:"Only users with this role in the organization, by whatever leads there; of owner, administrator and member each has the highest only."`
+	Named       string  `json:"named" is:"text=name" doc:"Only users with this user name or e-mail address, in any letter case; they come by name."`
+	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the id in your own database" doc:"Only the user with this reference id; an empty one finds none."`
+	Order       string  `json:"order" is:"enum=name" flag:"order" usage:"name: sorted by what lists call people" doc:"name: sorted by display name. Otherwise users come as they were made, which costs least."`
 	Paging
 }
 

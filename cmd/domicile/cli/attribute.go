@@ -29,6 +29,9 @@ func recipientsOf(a *api.Attribute) string {
 }
 
 func newUserAttributesCommand(t *target) *cobra.Command {
-	n := noun[api.UserAttribute]{target: t, columns: "ATTRIBUTE name, VALUE value", none: "No attributes."}
+	n := noun[api.UserAttribute]{
+		target: t, columns: "ATTRIBUTE name, VALUE", none: "No attributes, or all are withheld.",
+		computed: map[string]func(*api.UserAttribute) string{"VALUE": (*api.UserAttribute).Text},
+	}
 	return list(n, "attributes", api.Do.ListUserAttributes, "")
 }

@@ -189,7 +189,7 @@ func mirrorWholeStates(s *saas) {
 		if answer, err := http.DefaultClient.Do(request); err == nil {
 			whole, _ := io.ReadAll(answer.Body)
 			_ = answer.Body.Close()
-			_, _ = io.WriteString(w, string(whole[:strings.LastIndex(string(whole), `{"id"`)])) // all but its end
+			_, _ = w.Write(whole[:strings.LastIndex(string(whole), `{"id"`)]) // all but its end
 		}
 		return true
 	})

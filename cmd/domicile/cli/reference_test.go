@@ -1,0 +1,36 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+
+	"domicile/internal/api"
+)
+
+func TestReferenceID(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme", "--reference-id", "17", "--withhold", "manager, title")
+	s.run("org", "create", "other")
+	for _, name := range []string{"ada", "alan"} {
+		s.run("user", "invite", "acme", name+"@acme.example")
+		s.run("team", "create", "acme", "--name", name)
+	}
+	s.run("user", "set-reference-id", "acme", "ada@acme.example", "4711")
+	s.run("team", "set-reference-id", "acme", "ada", "4711")
+	s.fails(1, "has the reference id", "user", "set-reference-id", "acme", "alan@acme.example", "4711")
+	for _, args := range [][]string{{"org", "list", "--reference-id", "17"}, {"user", "list", "acme", "--reference-id", "4711"}, {"team", "list", "acme", "--reference-id", "4711"}} {
+		var found []api.Reference
+		if s.json(&found, args...); len(found) != 1 || found[0].ReferenceID != args[len(args)-1] {
+			t.Errorf("%q finds %+v", args, found)
+		}
+	}
+	s.run("user", "set-reference-id", "acme", "ada@acme.example", "")
+	s.run("user", "set-reference-id", "acme", "alan@acme.example", "4711")
+
+	for want, withhold := range map[int]string{2: "manager, title", 0: ""} {
+		s.run("org", "update", "acme", "--withhold", withhold)
+		if out := s.run("org", "attributes", "acme"); strings.Count(out, " yes ") != want {
+			t.Errorf("with %q withheld:\n%s", withhold, out)
+		}
+	}
+}
