@@ -75,7 +75,7 @@ type Organization struct {
 	OrganizationFields
 	SCIMNote string    `json:"scim_note,omitempty" doc:"What the operator said when SCIM was approved or returned."`
 	SCIMBase string    `json:"scim_base,omitempty" label:"scim base" is:"format=uri" doc:"What an administrator pastes into the IdP; given while SCIM is active."`
-	SCIMPath string    `json:"scim_path,omitempty" label:"imported scim path" doc:"In the answer to a GET of the organization: the base path that an import took over."`
+	SCIMPath string    `json:"scim_path,omitempty" doc:"In the answer to a GET of the organization: the base path that an import took over."`
 	LoginURL string    `json:"login_url" label:"login" is:"format=uri"`
 	Created  time.Time `json:"created_at"`
 	Modified time.Time `json:"updated_at"`

@@ -28,7 +28,7 @@ type importFlags struct {
 func newImportCommand() *cobra.Command {
 	t, given := new(target), new(importFlags)
 	cmd := &cobra.Command{
-		Use: "import [FILE...]", Short: "Take in people, teams, connections and SCIM endpoints from another service", Args: Arguments(cobra.ArbitraryArgs),
+		Use: "import [FILE...]", Short: "Import people, teams, connections and SCIM endpoints from another service", Args: Arguments(cobra.ArbitraryArgs),
 		Long: "Reads Keycloak's realm export (a file or its directory), tables as CSV, and saved SCIM lists; - is standard input.\n" +
 			"It adds what is missing and mails nobody. Run it again if it was interrupted. The exit status is 1 if a row could not come.",
 		Example: "domicile import users.csv --organization acme --dry-run\ndomicile import keycloak-export/\n" +
