@@ -94,10 +94,10 @@ var replays = []replay{
 		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3", "step_move_4", "drop_parts", "stage_part", "arrive",
 		"create_user", "put_connection", "reseal", "delete_organization",
 	}},
-	{"replay_8", false, []string{"raise_level_8", "create_organization", "update_organization", "create_user", "put_references"}},
-	{"replay_8_brand", false, []string{"raise_level_8", "create_organization", "put_brand"}},
-	{"replay_8_import", false, []string{"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link"}},
-	{"replay_8_tokens", false, []string{ // a refresh token is used, and another one out of its turn
+	{"replay_8", true, []string{"raise_level_8", "create_organization", "update_organization", "create_user", "put_references"}},
+	{"replay_8_brand", true, []string{"raise_level_8", "create_organization", "put_brand"}},
+	{"replay_8_import", true, []string{"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link"}},
+	{"replay_8_tokens", true, []string{ // a refresh token is used, and another one out of its turn
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2", "put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},

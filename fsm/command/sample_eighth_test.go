@@ -21,6 +21,9 @@ var eighthLevelSamples = []command.Payload{
 	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8},
 	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8, Turn: 5},
 	&command.PutSigningKey{ID: "key-3", Use: directory.KeyIDTokenRSA, Private: seal.Sealed("k3"), Public: `{"kty":"RSA"}`},
+	&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", ReferenceID: "17", Withheld: []string{"manager"}}},
+	&command.CreateKey{ID: "key-8", Hash: hash(88), KeyFields: directory.KeyFields{Name: "Mirror", Rights: []string{"events:read"}, Expires: start, Attributes: []string{"title"}}},
+	&command.PutWebhook{ID: "webhook-8", WebhookFields: directory.WebhookFields{Name: "Billing", URL: "https://billing.example/", Attributes: []string{"custom"}}},
 	&command.PutReferences{References: []directory.Reference{{Kind: directory.OfUser, ID: "user-1", Value: "42"}}, OnlyFirst: true},
 	&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:help@harbour.example", Logo: "\x89PNG"}},
 	&command.Import{Steps: []command.Payload{

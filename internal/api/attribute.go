@@ -7,7 +7,7 @@ import (
 
 // AttributeOperations are those about the attributes of people.
 type AttributeOperations struct {
-	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner organizations:read" doc:"List the attributes of people, and who gets each" more:"To withhold one, change the organization's withheld_attributes."`
+	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the attributes of people, and who gets each" more:"To withhold one, change the organization's withheld_attributes."`
 	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all of them, the operator those that are not withheld, and a key those of these that are on its list."`
 }
 
