@@ -60,7 +60,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 		return func(*cobra.Command) (any, error) { return reflect.ValueOf(at).Elem().Interface(), nil }
 	}
 	switch field.Type {
-	case reflect.TypeFor[string]():
+	case reflect.TypeFor[string](), reflect.TypeFor[*string]():
 		given := textsOf(field, false)
 		flags.Var(given, name, usage)
 		return func(*cobra.Command) (any, error) { return given.String(), nil }
