@@ -28,14 +28,16 @@ func (h *harness) signedBy(text string) string {
 func TestToken_RS256(t *testing.T) {
 	h := newHarness(t)
 	ec, rsa := h.FSM.View().SigningKeys(directory.KeyIDToken)[0], h.keyFor(directory.KeyIDTokenRSA)
-	set, err := h.KeySet(t.Context())
-	if err != nil || len(set.Keys) != 2 || string(set.Keys[0]) != ec.Public || !strings.Contains(string(set.Keys[1]), rsa) {
-		t.Fatalf("keys %s, %v", set.Keys, err)
+	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 1 {
+		t.Fatalf("keys while no application wants RS256: %s, %v", set.Keys, err)
 	}
 	cookie := h.signIn(rosa, h.Now())
 	before := h.tokens(cookie).ID.Reveal()
 	address, posts := receiver(t, http.StatusOK)
 	h.choose(billing, func(a *directory.ApplicationFields) { a.Algorithm, a.BackChannelURI = "RS256", address })
+	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 2 || string(set.Keys[0]) != ec.Public || !strings.Contains(string(set.Keys[1]), rsa) {
+		t.Fatalf("keys %s, %v", set.Keys, err)
+	}
 	after := h.tokens(cookie).ID.Reveal()
 	if h.signedBy(before) != "ES256 "+ec.ID || h.signedBy(after) != "RS256 "+rsa {
 		t.Errorf("signed by %s, then by %s", h.signedBy(before), h.signedBy(after))

@@ -89,15 +89,22 @@ type KeySet struct {
 	Keys []json.RawMessage `json:"keys"`
 }
 
-// KeySet returns the public keys whose signatures may be believed now. Those of RS256 are there before any application chooses it:
-// libraries keep key sets. Errors: KindUnavailable.
+// KeySet returns the public keys whose signatures may be believed now. Those of RS256 are there only while an application has
+// chosen it: programs written before may take every key for an EC key. Errors: KindUnavailable.
 func (s *Service) KeySet(ctx context.Context) (KeySet, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return KeySet{}, err
 	}
 	set := KeySet{Keys: []json.RawMessage{}}
+	chosen := map[directory.KeyUse]bool{directory.KeyIDToken: true}
+	for application := range view.Applications() {
+		chosen[application.KeyUse()] = true
+	}
 	for _, use := range keyUses {
+		if !chosen[use] {
+			continue
+		}
 		for _, key := range directory.Published(view.SigningKeys(use), s.now()) {
 			set.Keys = append(set.Keys, json.RawMessage(key.Public))
 		}
