@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -239,9 +240,9 @@ func TestWebhook_passingMeanwhile(t *testing.T) {
 	}
 	w.create(t, r, "user.")
 	w.person("ada")
-	reads := 0
+	var reads atomic.Int32
 	w.Events = events.New(readingAfter{w.ledger, func() {
-		if reads++; reads == 2 { // the first one found the event that is refused
+		if reads.Add(1) == 2 { // the first one found the event that is refused
 			w.ledger.Must(acme, &command.DeleteUser{ID: "ada"})
 		}
 	}})
