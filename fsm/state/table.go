@@ -128,7 +128,8 @@ func (t *table[P]) in(r *records) *set[P] {
 	return t.none
 }
 
-// write returns what is there for writing; what published views have stays as it is.
+// write returns what is there for writing; what published views have stays as it is. Use it before the next call: a dry run in another
+// goroutine may publish at any time, and the next call then replaces it with a copy.
 func (t *table[P]) write(r *records) *set[P] {
 	s, ok := r[t.frame].(*set[P])
 	switch now := tree.Published(); {
@@ -146,14 +147,13 @@ func (t *table[P]) write(r *records) *set[P] {
 
 // Put adds a record, or replaces the one that has its place in the table's order.
 func (t *table[P]) Put(at writer, record P) {
-	own := t.write(at.own())
-	old, had := own.rows.Set(record)
+	old, had := t.write(at.own()).rows.Set(record)
 	if had {
 		t.unlink(at, old, func(x *index[P]) bool { return x.has(record) && !x.less(old, record) && !x.less(record, old) })
 	}
 	for i, x := range t.indexes {
 		if x.has(record) {
-			t.holder(at, own, x).indexes[i].Set(record)
+			t.holder(at, x).indexes[i].Set(record)
 		}
 	}
 	if t.hashes != nil {
@@ -175,10 +175,9 @@ func (t *table[P]) Delete(at writer, key P) (old P, had bool) {
 
 // unlink takes a record out of the indexes, but for those in which another one has taken its place; nil: there is no other one.
 func (t *table[P]) unlink(at writer, old P, taken func(*index[P]) bool) {
-	own := t.write(at.own())
 	for i, x := range t.indexes {
 		if x.has(old) && (taken == nil || !taken(x)) {
-			t.holder(at, own, x).indexes[i].Delete(old)
+			t.holder(at, x).indexes[i].Delete(old)
 		}
 	}
 	if t.hashes != nil {
@@ -192,11 +191,11 @@ func (t *table[P]) unlink(at writer, old P, taken func(*index[P]) bool) {
 func (x *index[P]) has(record P) bool { return x.only == nil || x.only(record) }
 
 // holder returns the set that has an index of records at a place.
-func (t *table[P]) holder(at writer, own *set[P], x *index[P]) *set[P] {
+func (t *table[P]) holder(at writer, x *index[P]) *set[P] {
 	if x.spans {
 		return t.write(at.region())
 	}
-	return own
+	return t.write(at.own())
 }
 
 // spans reports whether the region finds records of the table, whichever organization has them.

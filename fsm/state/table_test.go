@@ -33,7 +33,7 @@ func (t *table[P]) faults(local bool) (faults []fault) {
 	for i, x := range t.indexes {
 		trees[fmt.Sprintf("index %d", i)] = func(s *State, o *Organization) *tree.Of[P] {
 			in := at(s, o)
-			return &t.holder(in, t.write(in.own()), x).indexes[i]
+			return &t.holder(in, x).indexes[i]
 		}
 	}
 	for name, of := range trees {
