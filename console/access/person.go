@@ -48,10 +48,7 @@ func withoutTeam(o *state.Organization, user *directory.User) (groups []api.Grou
 // nameBefore is what a group was called when somebody lost its team because it was renamed, as far as that is known.
 func nameBefore(o *state.Organization, user *directory.User, group *directory.Group) string {
 	for loss := range o.Losses() {
-		for fact := range o.Lost(loss.Seq, user.Number-1) {
-			if fact.User != user.Number {
-				break
-			}
+		for fact := range o.LostBy(loss.Seq, user.Number) {
 			if taking, ok := o.Taking(loss.Seq, fact.Taking); ok && taking.Cause == directory.LossRenamed && taking.Group == group.Number {
 				return taking.GroupName
 			}

@@ -2,14 +2,18 @@ package state
 
 import (
 	"iter"
-	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
 )
 
-// formerGroups are deleted groups whose place another one may take.
+// Identity providers delete groups and create them again, so the ledger remembers a deleted group. It is in one of three states:
+//
+//	waiting    a new group with the same externalId takes over its team and mappings
+//	standing   it also has restored members (Stands), so it still gives them access, and does not expire
+//	succeeded  a new group has taken over (Successor); it only leads old losses to that group
+
 var (
 	formerGroups = declare(table[*directory.FormerGroup]{
 		frame: frameFormerGroup, fields: record.FormerGroup,
@@ -34,7 +38,7 @@ var (
 		}}
 )
 
-// FormerGroup finds the group that was deleted last of those that the identity provider called so.
+// FormerGroup finds the group with an externalId that was deleted last, and has no successor.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
 	for former := range tree.While(formerGroups.by(o, formerByExternalID).From(pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
@@ -45,8 +49,7 @@ func (o *Organization) FormerGroup(externalID string, now directory.Time) (found
 	return found, found != nil
 }
 
-// PutFormerGroup remembers a deleted group. Those whose time is over go, unless stays says that they are needed for as long again, and the
-// oldest where there are too many.
+// PutFormerGroup remembers a deleted group. It forgets the oldest ones if there are too many, and expired ones unless stays renews them.
 func (o *Organization) PutFormerGroup(former *directory.FormerGroup, now directory.Time, stays func(*directory.FormerGroup) bool) {
 	o.putFormerGroup(former)
 	for {
@@ -78,18 +81,12 @@ func (o *Organization) putFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// Succeed puts another group in the place of a deleted one. What is known of the old one is kept for those who ask what people lost.
+// Succeed puts another group in the place of a deleted one.
 func (o *Organization) Succeed(former *directory.FormerGroup, group directory.Number) {
 	next := *former
 	next.Successor, next.Stands = group, false
 	o.putFormerGroup(&next)
-	for _, user := range slices.Collect(o.RestoredIn(former.Group.Number, 0)) {
-		row, _ := o.losses.restored.Delete(restored{user: user, group: former.Group.Number})
-		o.losses.restoredIn.Delete(pair{row.group, user})
-		row.group = group
-		o.losses.restored.Set(row)
-		o.losses.restoredIn.Set(pair{group, user})
-	}
+	o.moveRestored(former.Group.Number, group)
 }
 
 func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
@@ -100,7 +97,7 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// stand keeps the place of a deleted group for as long as restored memberships lead through it.
+// stand notes whether a deleted group has restored members.
 func (o *Organization) stand(group directory.Number, stands bool) {
 	former, ok := formerGroups.get(o, &directory.FormerGroup{Group: directory.Group{Number: group}})
 	if !ok || former.Stands == stands {
@@ -111,7 +108,7 @@ func (o *Organization) stand(group directory.Number, stands bool) {
 	o.putFormerGroup(&next)
 }
 
-// GroupInPlace finds the group that has the place of the one with a number: itself, its successor, or a deleted one whose place is kept.
+// GroupInPlace follows the successors of a group to the last one, which may be deleted too.
 func (o *Organization) GroupInPlace(n directory.Number) (*directory.Group, bool) {
 	for {
 		if group, ok := o.GroupByNumber(n); ok {
@@ -128,7 +125,7 @@ func (o *Organization) GroupInPlace(n directory.Number) (*directory.Group, bool)
 	}
 }
 
-// LeadingGroupsFromName is GroupsFromName with the deleted groups through which restored memberships lead.
+// LeadingGroupsFromName is GroupsFromName with the deleted groups that have restored members.
 func (o *Organization) LeadingGroupsFromName(key string) iter.Seq[*directory.Group] {
 	there := o.GroupsFromName(key)
 	standing := formerGroups.by(o, formerByName)
