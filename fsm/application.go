@@ -1,10 +1,16 @@
 package fsm
 
 import (
+	"cmp"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
+
+var applicationRule = putRule{
+	noun: "application", most: directory.MaxApplications, exists: "application %s exists", tooMany: "a region has at most %d applications; delete one first",
+}
 
 func putApplication(tx *applying, p *command.PutApplication) (command.Result, *directory.Error) {
 	next := &directory.Application{
@@ -15,21 +21,14 @@ func putApplication(tx *applying, p *command.PutApplication) (command.Result, *d
 		return command.Result{}, refusal
 	}
 	old, had := tx.state.Application(p.ID)
-	switch {
-	case had && p.ExpectVersion == 0:
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "application %s exists", p.ID)
-	case had && p.ExpectVersion != old.Version:
-		return command.Result{}, stale(p.ExpectVersion, old.Version)
-	case had:
-		next.Created = old.Created
-	case p.ExpectVersion != 0:
-		return command.Result{}, missing("application", p.ID)
-	case p.ID == "":
+	if !had && p.ID == "" && p.ExpectVersion == 0 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "id", "an application needs an id")
-	case state.Applications.Count(tx.state) >= directory.MaxApplications:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"a region has at most %d applications; delete one first", directory.MaxApplications)
 	}
+	was := cmp.Or(old, next)
+	if refusal := applicationRule.check(string(p.ID), p.ExpectVersion, had, was.Version, state.Applications.Count(tx.state)); refusal != nil {
+		return command.Result{}, refusal
+	}
+	next.Created = was.Created
 	state.Applications.Put(tx.state, next)
 	tx.tellByHand("application.changed", string(p.ID), p.Name, between(tx, old, next, applicationValues)...)
 	return tx.changed(next.Created), nil

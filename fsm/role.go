@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"domicile/fsm/command"
@@ -8,24 +9,21 @@ import (
 	"domicile/fsm/state"
 )
 
+var roleRule = putRule{
+	noun: "role", most: directory.MaxRoles, exists: "role %q exists", tooMany: "a region has at most %d roles; delete one first",
+}
+
 func putRole(tx *applying, p *command.PutRole) (command.Result, *directory.Error) {
 	next := &directory.Role{ID: p.ID, RoleFields: p.RoleFields, Created: tx.now, Modified: tx.now, Version: tx.seq}
 	if refusal := asRefusal(next.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
 	old, had := tx.state.Role(p.ID)
-	switch {
-	case had && p.ExpectVersion == 0:
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "role %q exists", p.ID)
-	case had && p.ExpectVersion != old.Version:
-		return command.Result{}, stale(p.ExpectVersion, old.Version)
-	case had:
-		next.Created = old.Created
-	case p.ExpectVersion != 0:
-		return command.Result{}, missing("role", p.ID)
-	case state.Roles.Count(tx.state) >= directory.MaxRoles:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "a region has at most %d roles; delete one first", directory.MaxRoles)
+	was := cmp.Or(old, next)
+	if refusal := roleRule.check(string(p.ID), p.ExpectVersion, had, was.Version, state.Roles.Count(tx.state)); refusal != nil {
+		return command.Result{}, refusal
 	}
+	next.Created = was.Created
 	state.Roles.Put(tx.state, next)
 	tx.tellByHand("role.changed", string(p.ID), p.Name, between(tx, old, next, roleValues)...)
 	return tx.changed(next.Created), nil

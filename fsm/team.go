@@ -1,10 +1,16 @@
 package fsm
 
 import (
+	"cmp"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
+
+var teamRule = putRule{
+	noun: "team", most: directory.MaxTeams, exists: "team %s exists", tooMany: "an organization has at most %d teams; delete one first",
+}
 
 func putTeam(tx *applying, o *state.Organization, p *command.PutTeam) (command.Result, *directory.Error) {
 	next := &directory.Team{ID: p.ID, TeamFields: p.TeamFields, NameKey: p.NameKey, Created: tx.now, Modified: tx.now, Version: tx.seq}
@@ -16,18 +22,14 @@ func putTeam(tx *applying, o *state.Organization, p *command.PutTeam) (command.R
 			"the team has its name from group %q of the identity provider: rename that", group.DisplayName)
 	}
 	old, had := o.KeptTeam(p.ID)
-	switch {
-	case had && p.ExpectVersion == 0:
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "team %s exists", p.ID)
-	case had && p.ExpectVersion != old.Version:
-		return command.Result{}, stale(p.ExpectVersion, old.Version)
-	case had:
-		next.Created = old.Created
-	case p.ExpectVersion != 0 || p.ID == "":
+	if !had && p.ID == "" {
 		return command.Result{}, missing("team", p.ID)
-	case o.KeptTeamCount() >= directory.MaxTeams:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an organization has at most %d teams; delete one first", directory.MaxTeams)
 	}
+	was := cmp.Or(old, next)
+	if refusal := teamRule.check(string(p.ID), p.ExpectVersion, had, was.Version, o.KeptTeamCount()); refusal != nil {
+		return command.Result{}, refusal
+	}
+	next.Created = was.Created
 	if refusal := teamNameFree(o, next); refusal != nil {
 		return command.Result{}, refusal
 	}

@@ -32,7 +32,7 @@ func TestRefusals_areTranslated(t *testing.T) {
 		}
 		return true
 	}, "*.go", "../../console/access/*.go", "../../console/*.go", "../../console/ledger/*.go", "../../fsm/directory/*.go", "../../console/webhook/*.go",
-		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/loss.go", "../../fsm/role.go", "../../fsm/root.go",
+		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go", "../../fsm/role.go", "../../fsm/root.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")
 	if found < 200 {
 		t.Errorf("%d refusals found", found)
@@ -44,7 +44,7 @@ func TestRefusals_areTranslated(t *testing.T) {
 	}
 }
 
-// detailOf returns what a call of Errorf, or a field Detail, says to people.
+// detailOf returns what a call of Errorf, a field Detail or a putRule of the ledger says to people.
 func detailOf(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -56,7 +56,7 @@ func detailOf(n ast.Node) (string, bool) {
 			return constants(n.Args[2])
 		}
 	case *ast.KeyValueExpr:
-		if name, ok := n.Key.(*ast.Ident); ok && name.Name == "Detail" {
+		if name, ok := n.Key.(*ast.Ident); ok && slices.Contains([]string{"Detail", "exists", "tooMany"}, name.Name) {
 			return constants(n.Value)
 		}
 	}
