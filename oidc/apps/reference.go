@@ -33,13 +33,12 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 	if application.Public() {
 		return authserver.Refuse(authserver.CodeUnauthorizedClient, "only an application with a client secret may set reference ids")
 	}
-	var t access
-	valid := openText(s.tokens, r.Form.Get("access_token"), "", &t) == nil && s.now() < t.Expires && t.Application == application.ID
+	t, valid := s.openAccess(r.Form.Get("access_token"))
 	var who Who
 	if valid {
 		who, _, valid = s.behind(view, directory.Hash(t.Session))
 	}
-	if !valid {
+	if !valid || t.Application != application.ID {
 		return authserver.Refuse(authserver.CodeInvalidGrant, "access_token is not accepted: it has expired, is of another client, or its session has ended")
 	}
 	reference := directory.Reference{Kind: directory.OfUser, ID: string(who.User.ID), Value: r.Form.Get("reference_id")}

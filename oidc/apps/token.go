@@ -37,6 +37,12 @@ type access struct {
 	Expires     directory.Time          `json:"exp"`
 }
 
+// openAccess opens an access token, and reports whether it is one of ours and has not expired. Its session may have ended.
+func (s *Service) openAccess(token string) (t access, ok bool) {
+	ok = openText(s.tokens, token, "", &t) == nil && s.now() < t.Expires
+	return t, ok
+}
+
 // Token answers a token request. Errors: *authserver.Error without Redirect, KindUnavailable.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.count("token", &err)

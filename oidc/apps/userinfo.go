@@ -12,15 +12,15 @@ import (
 // authserver.CodeInvalidToken, also when the session has ended meanwhile; KindUnavailable when this node cannot know.
 func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, err error) {
 	defer s.count("userinfo", &err)
-	var t access
-	if err := openText(s.tokens, token, "", &t); err != nil || s.now() >= t.Expires {
+	t, ok := s.openAccess(token)
+	if !ok {
 		return Claims{}, authserver.Refuse(authserver.CodeInvalidToken, "the access token is not accepted: it has expired or is not one of ours")
 	}
 	// The session was there when the token was made, so what this node does not see it may not see yet.
 	var who Who
 	var o *state.Organization
 	var application *directory.Application
-	_, ok, err := s.find(ctx, func(view *state.View) (found bool) {
+	_, ok, err = s.find(ctx, func(view *state.View) (found bool) {
 		if application, found = view.Application(t.Application); found {
 			who, o, found = s.behind(view, directory.Hash(t.Session))
 		}
