@@ -28,7 +28,7 @@ func countAttempt(tx *applying, p *command.CountAttempt) (command.Result, *direc
 		next.Tries++
 		counted[i] = next
 	}
-	if fresh > 0 && tx.state.AttemptCount()+fresh > directory.MaxAttempts {
+	if fresh > 0 && state.Attempts.Count(tx.state)+fresh > directory.MaxAttempts {
 		return command.Result{}, tooManyAttempts()
 	}
 	for i := range counted {

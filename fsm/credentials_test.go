@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 func (l *ledger) passkey(email string, n int) *command.PutPasskey {
@@ -326,7 +327,7 @@ func TestCountAttempt_void(t *testing.T) {
 			t.Errorf("result %+v", r)
 		}
 	}
-	if n := l.fsm.View().AttemptCount(); n != 0 {
+	if n := state.Attempts.Count(l.fsm.View()); n != 0 {
 		t.Errorf("%d keys are counted", n)
 	}
 	p.Counts[0].Limit = 0
@@ -336,7 +337,7 @@ func TestCountAttempt_void(t *testing.T) {
 func TestCountAttempt_bounded(t *testing.T) {
 	l := second(t, 0)
 	end, next := l.now+60_000_000, 0
-	for l.fsm.View().AttemptCount() < directory.MaxAttempts {
+	for state.Attempts.Count(l.fsm.View()) < directory.MaxAttempts {
 		var commands []command.Command
 		for range 250 {
 			var counts []command.AttemptCount

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 const minute = directory.Time(60_000_000)
@@ -98,8 +99,8 @@ func TestInvitations_end(t *testing.T) {
 			l.do("acme", &command.CloseSession{})
 			l.wants("ada", "member", "payments administrator")
 			l.wants("bob")
-			if o := l.organization("acme"); o.GrantCount() != 1 || o.DeletedUserCount() != 0 {
-				t.Errorf("%d grants and %d deleted users are left", o.GrantCount(), o.DeletedUserCount())
+			if o := l.organization("acme"); o.GrantCount() != 1 || state.DeletedUsers.Count(o) != 0 {
+				t.Errorf("%d grants and %d deleted users are left", o.GrantCount(), state.DeletedUsers.Count(o))
 			}
 			l.do("acme", l.invited("bob", "bob@acme.example"))
 		})

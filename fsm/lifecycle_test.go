@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 func TestRestoreUser(t *testing.T) {
@@ -78,12 +79,12 @@ func TestDeletedUsers_expire(t *testing.T) {
 		l.do("acme", &command.DeleteUser{ID: userID(0)})
 		l.now += directory.DeletedLife - 1
 		l.do("acme", &command.CloseSession{})
-		if got := l.organization("acme").DeletedUserCount(); got != 1 {
+		if got := state.DeletedUsers.Count(l.organization("acme")); got != 1 {
 			t.Errorf("policy %s: %d deleted users before the time, want 1", policy, got)
 		}
 		l.now++
 		l.do("acme", &command.CloseSession{})
-		if got := l.organization("acme").DeletedUserCount(); got != want {
+		if got := state.DeletedUsers.Count(l.organization("acme")); got != want {
 			t.Errorf("policy %s: %d deleted users after the time, want %d", policy, got, want)
 		}
 	}

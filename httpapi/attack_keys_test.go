@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/oidc"
 )
@@ -109,7 +110,7 @@ func TestAttack42_tenThousandTokens(t *testing.T) {
 	}
 	enter("at first")
 	o, _ := w.ledger.FSM.View().Organization(acme.id)
-	open := o.SessionCount()
+	open := state.Sessions.Count(o)
 	honest.Store(false)
 	w.ledger.Advance(pause)
 	for _, f := range forgers {
@@ -129,8 +130,8 @@ func TestAttack42_tenThousandTokens(t *testing.T) {
 	if n := strings.Count(w.logs.String(), `"reason":"`+string(oidc.ReasonTokenSignature)+`"`); n != 3*count {
 		t.Errorf("%d of %d tokens were refused for their signature", n, 3*count)
 	}
-	if o, _ := w.ledger.FSM.View().Organization(acme.id); o.SessionCount() != open {
-		t.Errorf("%d sessions, and there were %d", o.SessionCount(), open)
+	if o, _ := w.ledger.FSM.View().Organization(acme.id); state.Sessions.Count(o) != open {
+		t.Errorf("%d sessions, and there were %d", state.Sessions.Count(o), open)
 	}
 	for i, f := range forgers {
 		if len(f.fetched) < 2 || len(f.fetched) > int(count*step/pause)+2 {

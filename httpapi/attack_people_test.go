@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
@@ -109,8 +110,8 @@ func TestAttack30_registeredInAdvance(t *testing.T) {
 			t.Errorf("the victim is signed in as %q", w.signedInAs(b))
 		}
 		o, _ := w.ledger.FSM.View().Organization(acme.id)
-		if _, keys := o.Credentials(address); keys || o.SessionCount() != 1 {
-			t.Errorf("%d sessions, other keys: %v", o.SessionCount(), keys)
+		if _, keys := o.Credentials(address); keys || state.Sessions.Count(o) != 1 {
+			t.Errorf("%d sessions, other keys: %v", state.Sessions.Count(o), keys)
 		}
 	})
 	t.Run("by the name that the identity gives itself", func(t *testing.T) {

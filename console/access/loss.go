@@ -175,7 +175,7 @@ func restored(o *state.Organization, loss *directory.Loss, n directory.Number) i
 
 // finder returns a function that finds people by number, deleted ones too.
 func finder(o *state.Organization) func(directory.Number) (loser, bool) {
-	deleted := make(map[directory.Number]*directory.User, o.DeletedUserCount())
+	deleted := make(map[directory.Number]*directory.User, state.DeletedUsers.Count(o))
 	for row := range o.DeletedUsers() {
 		deleted[row.User.Number] = row.User
 	}

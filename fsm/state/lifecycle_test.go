@@ -46,7 +46,7 @@ func TestLifecycle_queries(t *testing.T) {
 	gone, _ := o.DeletedUser("gone-0")
 	changes, numbers := o.StagedCounts()
 	for name, c := range map[string]struct{ got, want string }{
-		"deleted users":  {fmt.Sprint(deleted, o.DeletedUserCount(), gone.Expires), "[gone-1 gone-0] 2 8000"},
+		"deleted users":  {fmt.Sprint(deleted, DeletedUsers.Count(o), gone.Expires), "[gone-1 gone-0] 2 8000"},
 		"taken ids":      {fmt.Sprint(o.Taken("gone-0"), o.Taken("user-0"), o.Taken("group-0"), o.Taken("new")), "true true true false"},
 		"numbers":        {fmt.Sprint(o.Present([]directory.Number{1, 6, 9, 900})), "[1 6]"},
 		"sync log":       {fmt.Sprint(rows, row.Request, missing), "[1 0]requestfalse"},
@@ -110,8 +110,8 @@ func TestBegin_sweepsLifecycle(t *testing.T) {
 		s.Begin(c.at)
 		view := s.Publish()
 		o, _ := view.Organization("acme")
-		if staged, _ := o.StagedCounts(); staged != c.staged || o.DeletedUserCount() != c.deletedAll {
-			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged, o.DeletedUserCount(), c.staged, c.deletedAll)
+		if staged, _ := o.StagedCounts(); staged != c.staged || DeletedUsers.Count(o) != c.deletedAll {
+			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged, DeletedUsers.Count(o), c.staged, c.deletedAll)
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)
@@ -188,8 +188,8 @@ func TestPutDeleted_bounded(t *testing.T) {
 			t.Errorf("%s is still there", id)
 		}
 	}
-	if err := s.Publish().Check(); err != nil || o.DeletedUserCount() != directory.MaxDeletedUsers {
-		t.Errorf("%d deleted users (%v)", o.DeletedUserCount(), err)
+	if err := s.Publish().Check(); err != nil || DeletedUsers.Count(o) != directory.MaxDeletedUsers {
+		t.Errorf("%d deleted users (%v)", DeletedUsers.Count(o), err)
 	}
 }
 

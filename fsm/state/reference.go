@@ -72,7 +72,7 @@ func (o *Organization) PutReference(r directory.Reference) {
 
 // TrimReferences forgets the reference ids of teams that are gone, once they are many.
 func (o *Organization) TrimReferences() {
-	if references.Count(o) <= o.users.Len()+o.DeletedUserCount()+o.groups.Len()+o.KeptTeamCount()+directory.MaxTeams {
+	if references.Count(o) <= o.users.Len()+DeletedUsers.Count(o)+o.groups.Len()+o.KeptTeamCount()+directory.MaxTeams {
 		return
 	}
 	for _, r := range slices.Collect(references.from(o, &directory.Reference{Kind: directory.OfTeam})) {

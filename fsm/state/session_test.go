@@ -53,7 +53,7 @@ func TestSession_queries(t *testing.T) {
 	attempt, _ := s.Attempt(directory.Hash{24})
 	root, _ := o.RootUser()
 	for name, c := range map[string]struct{ got, want string }{
-		"sessions":          {fmt.Sprint(all, o.SessionCount()), "[session named glass] 3"},
+		"sessions":          {fmt.Sprint(all, Sessions.Count(o)), "[session named glass] 3"},
 		"through all":       {through("", ""), "session named "},
 		"through subject":   {through("subject", ""), "named "},
 		"through sid":       {through("", "sid"), "named "},
@@ -62,7 +62,7 @@ func TestSession_queries(t *testing.T) {
 		"through other sid": {through("subject", "other"), ""},
 		"by id":             {fmt.Sprint(byID.Hash == directory.Hash{21}), "true"},
 		"credentials":       {fmt.Sprint(handle == held, key == held, code == held, o.CredentialsCount()), "true true true 1"},
-		"attempt":           {fmt.Sprint(attempt.Tries, s.AttemptCount()), "2 1"},
+		"attempt":           {fmt.Sprint(attempt.Tries, Attempts.Count(s)), "2 1"},
 		"root":              {string(root.ID), "root"},
 	} {
 		if c.got != c.want {
@@ -151,8 +151,8 @@ func TestBegin_sweepsSigning(t *testing.T) {
 	}{{1449, 3, 1, 1}, {1450, 2, 1, 1}, {2999, 2, 1, 1}, {3000, 2, 0, 1}, {9999, 0, 0, 1}} {
 		s.Begin(c.at)
 		view := s.Publish()
-		if view.Sessions() != c.sessions || view.AttemptCount() != c.attempts || view.MessageCount() != c.messages {
-			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.Sessions(), view.AttemptCount(), view.MessageCount())
+		if view.Sessions() != c.sessions || Attempts.Count(view) != c.attempts || view.MessageCount() != c.messages {
+			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.Sessions(), Attempts.Count(view), view.MessageCount())
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)

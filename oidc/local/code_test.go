@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
 
@@ -312,7 +313,7 @@ func TestMails_outsidersLeaveNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := h.FSM.View().AttemptCount(); n != 0 {
+	if n := state.Attempts.Count(h.FSM.View()); n != 0 {
 		t.Errorf("%d counts", n)
 	}
 }
