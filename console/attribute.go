@@ -15,11 +15,7 @@ import (
 
 // listAttributes says which attributes an organization's people can have, and who gets each. Errors: KindNotFound.
 func (s *Service) listAttributes(ctx context.Context, at api.At, _ api.None) (api.Attributes, error) {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return api.Attributes{}, err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return api.Attributes{}, err
 	}

@@ -177,11 +177,7 @@ func (s *Service) makeConnection(ctx context.Context, at api.At, fill func(*stat
 
 // mayPut checks that there is something to replace, or room for one more, and that the plan lets people sign in.
 func (s *Service) mayPut(ctx context.Context, at api.At, enabled bool) error {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return err
 	}

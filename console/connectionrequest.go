@@ -184,11 +184,7 @@ func (s *Service) prepare(
 	ctx context.Context, at api.At, onto func(api.RequestFields) (api.RequestFields, error),
 	previous func(*state.Organization) (*directory.ConnectionRequest, error),
 ) (*connectionRequestFields, *api.Discovery, error) {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return nil, nil, err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -352,11 +348,7 @@ func (s *Service) takeStep(ctx context.Context, at api.At, step directory.Connec
 		return api.ConnectionRequest{}, err
 	}
 	err := untilFreshOr(in.Version, func() error {
-		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-		if err != nil {
-			return err
-		}
-		o, err := ledger.Find(view, at)
+		view, o, err := s.Read(ctx, at)
 		if err != nil {
 			return err
 		}

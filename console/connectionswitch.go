@@ -16,11 +16,7 @@ import (
 func (s *Service) switchConnection(on bool) api.Method[api.None, api.Connection] {
 	return func(ctx context.Context, at api.At, _ api.None) (api.Connection, error) {
 		err := ledger.UntilFresh(func() error {
-			view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-			if err != nil {
-				return err
-			}
-			o, err := ledger.Find(view, at)
+			view, o, err := s.Read(ctx, at)
 			if err != nil {
 				return err
 			}

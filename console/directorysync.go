@@ -48,11 +48,7 @@ func (s *Service) reviewSync(step syncStep) api.Method[api.ProvisioningReview, a
 }
 
 func (s *Service) takeSyncStep(ctx context.Context, at api.At, step syncStep, note string) (api.Organization, error) {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return api.Organization{}, err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return api.Organization{}, err
 	}

@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 
-	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -53,11 +52,7 @@ func changeProvisioning(settings *directory.Settings, o *state.Organization, nex
 
 // provisioned returns the data of an organization whose plan includes SCIM. Errors: KindNotFound, KindForbidden.
 func (s *Service) provisioned(ctx context.Context, at api.At) (*state.Organization, error) {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return nil, err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return nil, err
 	}

@@ -61,11 +61,7 @@ func (s *Service) listUsers(ctx context.Context, at api.At, in api.UserQuery) (a
 	if err != nil {
 		return api.Users{}, err
 	}
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return api.Users{}, err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return api.Users{}, err
 	}

@@ -23,11 +23,18 @@ const maxTries = 5
 
 // Organization returns an organization's data as of every write acknowledged before the call.
 func (l Ledger) Organization(ctx context.Context, at api.At) (*state.Organization, error) {
+	_, o, err := l.Read(ctx, at)
+	return o, err
+}
+
+// Read is Organization with the view that the organization is part of.
+func (l Ledger) Read(ctx context.Context, at api.At) (*state.View, *state.Organization, error) {
 	view, err := l.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return Find(view, at)
+	o, err := Find(view, at)
+	return view, o, err
 }
 
 // Find finds the organization that an operation is about.
