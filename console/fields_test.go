@@ -41,12 +41,15 @@ func TestFields_areKept(t *testing.T) {
 	application := run(t, h, api.Do.CreateApplication, at(), api.NewApplication{ApplicationFields: app})
 	role := api.RoleFields{Name: "Billing", Description: "Sees invoices"}
 	run(t, h, api.Do.CreateRole, at(), api.NewRole{ID: "billing", RoleFields: role})
+	team := api.TeamFields{Name: "Payments"}
+	teamID := run(t, h, api.Do.CreateTeam, at(id), team).ID
 
 	h.reload(t)
 	for name, pair := range map[string][2]any{
 		"application":  {app, run(t, h, api.Do.GetApplication, at("", application.ID)).ApplicationFields},
 		"role":         {role, run(t, h, api.Do.GetRole, at("", "billing")).RoleFields},
 		"organization": {org, run(t, h, api.Do.GetOrganization, at(id)).OrganizationFields},
+		"team":         {team, run(t, h, api.Do.GetTeam, at(id, teamID)).TeamFields},
 		"connection":   {registration, run(t, h, api.Do.GetConnection, at(id, connection.ID)).Registration},
 	} {
 		sample, kept := reflect.ValueOf(pair[0]), reflect.ValueOf(pair[1])

@@ -209,11 +209,7 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 	}
 	var org directory.Organization
 	err := ledger.UntilFresh(func() error {
-		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-		if err != nil {
-			return err
-		}
-		o, err := ledger.Find(view, at)
+		view, o, err := s.Read(ctx, at)
 		if err != nil {
 			return err
 		}
@@ -257,16 +253,12 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 	return s.showOrganization(&org), nil
 }
 
-// ownersFields are what owners choose about their organization.
-var ownersFields = []string{
-	"name", "sign_in", "break_glass", "phone", "scim_paused", "scim_profile", "scim_principal", "scim_token_mode", "delete_policy",
-	"withheld_attributes",
-}
-
 // ownersMayName refuses the names of fields that are for the operator.
 func ownersMayName(role api.Authority, names []string) error {
+	fields := api.FieldsOf(reflect.TypeFor[api.OrganizationFields](), nil)
 	for _, name := range names {
-		if role != api.Operator && !slices.Contains(ownersFields, name) {
+		forOwners := slices.ContainsFunc(fields, func(f api.Field) bool { return f.Path == name && f.Tag.Get("may") == "owner" })
+		if role != api.Operator && !forOwners {
 			return directory.Errorf(directory.KindForbidden, name, "%s is for the operator of the service to change", name)
 		}
 	}

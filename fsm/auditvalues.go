@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -128,17 +130,29 @@ func origin(field, address string) value {
 	return text(field, scheme+"://"+host)
 }
 
-// organizationValues has every field: what is not here is no change either, see organizationChanges.
-func organizationValues(r *directory.Organization) []value {
-	return []value{
-		text("slug", r.Slug), text("name", r.Name), list("domains", r.Domains), text("root.email", r.RootEmail), text("scim_profile", string(r.Profile)),
-		text("scim", r.SCIM.String()), truth("scim_paused", r.SCIMPaused), text("scim_principal", r.Principal), text("delete_policy", r.DeletePolicy.String()),
-		truth("single_token", r.SingleToken), text("plan", r.Plan), truth("suspended", r.Suspended),
-		seconds("sign_in.session_lifetime", r.SignIn.SessionLifetime), seconds("sign_in.session_idle", r.SignIn.SessionIdle),
-		truth("sign_in.require_sso", r.SignIn.RequireSSO), list("break_glass", r.BreakGlass),
-		truth("phone.may_change", r.Phone.MayChange), truth("phone.must_confirm", r.Phone.MustConfirm),
-		text("reference_id", r.ReferenceID), list("withheld_attributes", r.Withheld),
+// organizationValues has every field, so organizationChanges also uses it to find out whether anything changed.
+func organizationValues(o *directory.Organization) []value {
+	return tagged("", reflect.ValueOf(o.OrganizationFields))
+}
+
+// tagged returns the fields of a struct in their order, each under the name in its tag "audit". A directory.Time is a duration.
+func tagged(prefix string, fields reflect.Value) (all []value) {
+	for field, v := range fields.Fields() {
+		name := prefix + field.Tag.Get("audit")
+		switch typed := v.Interface().(type) {
+		case []string:
+			all = append(all, list(name, typed))
+		case directory.Time:
+			all = append(all, seconds(name, typed))
+		default:
+			if v.Kind() == reflect.Struct {
+				all = append(all, tagged(name+".", v)...)
+			} else {
+				all = append(all, text(name, fmt.Sprint(typed)))
+			}
+		}
 	}
+	return all
 }
 
 func userValues(u *directory.User) []value {

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A change of any one field is a change, under the name that audit rows were released with. A field that organizationValues lacks fails here.
+// A change of any one field is a change, under the name that audit rows were released with. A field without its tag fails here.
 func TestOrganizationChanges_haveEveryField(t *testing.T) {
 	org := new(directory.Organization)
 	var change func(fields reflect.Value)
@@ -30,8 +30,8 @@ func TestOrganizationChanges_haveEveryField(t *testing.T) {
 			default:
 				v.SetString("x")
 			}
-			if changed := organizationChanges(&before, org); len(changed) != 1 {
-				t.Errorf("a change of %s is %q: it needs one value in organizationValues", field.Name, changed)
+			if changed := organizationChanges(&before, org); len(changed) != 1 || field.Tag.Get("audit") == "" {
+				t.Errorf("a change of %s is %q: it needs a name in the tag audit", field.Name, changed)
 			}
 		}
 	}
@@ -40,5 +40,15 @@ func TestOrganizationChanges_haveEveryField(t *testing.T) {
 	const released = "slug name domains root.email scim_profile scim scim_paused principal delete_policy single_token plan suspended sign_in break_glass phone"
 	if got := strings.Join(names, " "); !strings.HasPrefix(got, released) {
 		t.Errorf("all changes are %s, and were released as %s", got, released)
+	}
+	var values []string
+	for _, v := range organizationValues(org) {
+		values = append(values, v.field+"="+strings.Join(v.items, ","))
+	}
+	const releasedValues = "slug=x name=x domains= root.email=x scim_profile=x scim=requested scim_paused=true scim_principal=x " +
+		"delete_policy=deactivate single_token=true plan=x suspended=true sign_in.session_lifetime=60 sign_in.session_idle=60 " +
+		"sign_in.require_sso=true break_glass= phone.may_change=true phone.must_confirm=true reference_id=x withheld_attributes="
+	if got := strings.Join(values, " "); !strings.HasPrefix(got, releasedValues) {
+		t.Errorf("the values are %s, and were released as %s", got, releasedValues)
 	}
 }

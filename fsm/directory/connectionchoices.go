@@ -24,8 +24,8 @@ type ConnectionRequestChoices struct {
 
 // PhonePolicy says what provisioned people may do with their telephone number.
 type PhonePolicy struct {
-	MayChange   bool // they may set another one themselves
-	MustConfirm bool // a changed one counts only once it is confirmed
+	MayChange   bool `audit:"may_change"`   // they may set another one themselves
+	MustConfirm bool `audit:"must_confirm"` // a changed one counts only once it is confirmed
 }
 
 // KeptChoices is a set of choices that a request leaves as they are in force, whatever they are by then. Each bit is a row of choices. A

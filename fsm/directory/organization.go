@@ -36,31 +36,32 @@ type Organization struct {
 	Version  uint64
 }
 
-// OrganizationFields is what a person chooses about an organization.
+// OrganizationFields is what a person chooses about an organization. Audit rows have the fields in this order, under the names in their
+// tags. Released names and their order never change.
 type OrganizationFields struct {
-	Slug      string   // unique in the region, as ValidateSlug wants it
-	Name      string   // for people
-	Domains   []string // e-mail domains, lower case, each in one organization of the region
-	RootEmail string   // folded address of the root user, may be empty
-	Profile   Profile
+	Slug      string   `audit:"slug"`       // unique in the region, see ValidateSlug
+	Name      string   `audit:"name"`       // for people
+	Domains   []string `audit:"domains"`    // e-mail domains, lower case, each in one organization of the region
+	RootEmail string   `audit:"root.email"` // folded address of the root user, may be empty
+	Profile   Profile  `audit:"scim_profile"`
 
-	SCIM         ProvisioningState
-	SCIMPaused   bool         // the IdP is asked to come back later; what it provisioned stays as it is
-	Principal    string       // what audit and sync log call the IdP's connection; empty: services choose a name
-	DeletePolicy DeletePolicy // what a SCIM DELETE means
-	SingleToken  bool         // a new bearer token voids the others at once
-	Plan         string       // see Settings.Allows; empty: the region's default plan
-
-	SignIn     SignInPolicy
-	BreakGlass []string // folded addresses that may sign in when the identity provider fails, see ValidateBreakGlass
-	Phone      PhonePolicy
+	SCIM         ProvisioningState `audit:"scim"`
+	SCIMPaused   bool              `audit:"scim_paused"`    // the IdP is asked to come back later; what it provisioned stays as it is
+	Principal    string            `audit:"scim_principal"` // what audit and sync log call the IdP's connection; empty: services choose a name
+	DeletePolicy DeletePolicy      `audit:"delete_policy"`  // what a SCIM DELETE means
+	SingleToken  bool              `audit:"single_token"`   // a new bearer token voids the others at once
+	Plan         string            `audit:"plan"`           // see Settings.Allows; empty: the region's default plan
 
 	// Suspended: only owners can sign in, and only to the console. SCIM goes on, so that people who leave meanwhile are gone when the
 	// suspension ends.
-	Suspended bool
+	Suspended bool `audit:"suspended"`
 
-	ReferenceID string   // the SaaS's own id, unique in the region; empty: none
-	Withheld    []string // attributes of people that no application, key or webhook gets
+	SignIn     SignInPolicy `audit:"sign_in"`
+	BreakGlass []string     `audit:"break_glass"` // folded addresses that may sign in when the identity provider fails, see ValidateBreakGlass
+	Phone      PhonePolicy  `audit:"phone"`
+
+	ReferenceID string   `audit:"reference_id"`        // the SaaS's own id, unique in the region; empty: none
+	Withheld    []string `audit:"withheld_attributes"` // attributes of people that no application, key or webhook gets
 }
 
 // RootMove is a change of the root user's address that its owner asked for. Until RootMoveLife is over, the holder of the address
@@ -85,9 +86,9 @@ func (o *Organization) RootMovesAt(now Time) []RootMove {
 
 // SignInPolicy is what an organization chooses about sessions and sign-in.
 type SignInPolicy struct {
-	SessionLifetime Time // absolute; 0: DefaultSessionLifetime
-	SessionIdle     Time // 0: sessions do not end for want of use
-	RequireSSO      bool // invited people with an address in one of the domains may use the identity provider only
+	SessionLifetime Time `audit:"session_lifetime"` // absolute; 0: DefaultSessionLifetime
+	SessionIdle     Time `audit:"session_idle"`     // 0: unused sessions do not end early
+	RequireSSO      bool `audit:"require_sso"`      // invited people with an address in one of the domains may use the identity provider only
 }
 
 // Lifetime returns the absolute life of a session.

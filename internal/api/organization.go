@@ -11,24 +11,24 @@ type OrganizationOperations struct {
 	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"People, groups, tokens, connections and sessions of the organization are gone at once, for good."`
 }
 
-// OrganizationFields is what is chosen about an organization.
+// OrganizationFields is what is chosen about an organization. Only the operator may change a field without the tag may.
 type OrganizationFields struct {
-	Name         string       `json:"name" is:"required length=200 text=name" flag:"name" usage:"name for people"`
+	Name         string       `json:"name" may:"owner" is:"required length=200 text=name" flag:"name" usage:"name for people"`
 	Domains      []string     `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"e-mail domain" doc:"E-mail domains in their ASCII form, each in one organization of the region."`
 	Root         *Root        `json:"root,omitempty" label:"root"`
-	Profile      string       `json:"scim_profile" is:"enum=interop|strict|entra" flag:"scim-profile" usage:"interop, strict or entra" doc:"How strictly SCIM requests are read; interop when not given."`
+	Profile      string       `json:"scim_profile" may:"owner" is:"enum=interop|strict|entra" flag:"scim-profile" usage:"interop, strict or entra" doc:"How strictly SCIM requests are read; interop when not given."`
 	SCIM         string       `json:"scim" is:"enum=off|requested|approved|active" flag:"scim" usage:"off, requested, approved or active" doc:"How far the organization is on its way to SCIM. The base URL works while it is active. Approved and active want sign-in to be live, unless the region's settings say otherwise or the organization is made so."`
-	SCIMPaused   bool         `json:"scim_paused" flag:"scim-paused" usage:"ask the IdP to come back later; --scim-paused=false resumes" doc:"The IdP is told to come back later (503); access and data stay as they are."`
-	Principal    string       `json:"scim_principal" label:"principal" is:"length=100 text=name" flag:"scim-principal" usage:"what lists and logs call the IdP's connection" doc:"What lists and logs call the IdP's connection; empty: SCIM provisioning."`
-	TokenMode    string       `json:"scim_token_mode" label:"token mode" is:"enum=many|single" flag:"scim-token-mode" usage:"many, or single: a new token voids the old one at once" doc:"Whether several bearer tokens live side by side, or a new one voids the old one at once."`
-	DeletePolicy string       `json:"delete_policy" is:"enum=delete|deactivate" flag:"delete-policy" usage:"what a SCIM DELETE means: delete or deactivate" doc:"What becomes of a user that the IdP deletes: it may be restored for 30 days, or until somebody erases it."`
+	SCIMPaused   bool         `json:"scim_paused" may:"owner" flag:"scim-paused" usage:"ask the IdP to come back later; --scim-paused=false resumes" doc:"The IdP is told to come back later (503); access and data stay as they are."`
+	Principal    string       `json:"scim_principal" may:"owner" label:"principal" is:"length=100 text=name" flag:"scim-principal" usage:"what lists and logs call the IdP's connection" doc:"What lists and logs call the IdP's connection; empty: SCIM provisioning."`
+	TokenMode    string       `json:"scim_token_mode" may:"owner" label:"token mode" is:"enum=many|single" flag:"scim-token-mode" usage:"many, or single: a new token voids the old one at once" doc:"Whether several bearer tokens live side by side, or a new one voids the old one at once."`
+	DeletePolicy string       `json:"delete_policy" may:"owner" is:"enum=delete|deactivate" flag:"delete-policy" usage:"what a SCIM DELETE means: delete or deactivate" doc:"What becomes of a user that the IdP deletes: it may be restored for 30 days, or until somebody erases it."`
 	Plan         string       `json:"plan" is:"length=64 text=name" flag:"plan" usage:"one of the region's plans" doc:"One of the plans of the region's settings; empty: the default plan."`
 	Suspended    bool         `json:"suspended" flag:"suspended" usage:"sign everybody out and let nobody in but owners into the console; --suspended=false takes it back" doc:"Everybody is signed out, and nobody can sign in but owners, who see the console and no application. Directory sync goes on, so that nothing is out of date when this is taken back. For the operator to change."`
-	SignIn       SignInPolicy `json:"sign_in"`
-	BreakGlass   []string     `json:"break_glass" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"address for when the identity provider fails" doc:"Addresses that may sign in, to the settings of sign-in only, when the identity provider fails; each in one of the domains or below one."`
-	Phone        PhonePolicy  `json:"phone" label:"phone" none:"stays as provisioned"`
+	SignIn       SignInPolicy `json:"sign_in" may:"owner"`
+	BreakGlass   []string     `json:"break_glass" may:"owner" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"address for when the identity provider fails" doc:"Addresses that may sign in, to the settings of sign-in only, when the identity provider fails; each in one of the domains or below one."`
+	Phone        PhonePolicy  `json:"phone" may:"owner" label:"phone" none:"stays as provisioned"`
 	ReferenceID  string       `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"its id in your own database" doc:"Its id in your own database, unique in the region. For the operator to change."`
-	Withheld     []string     `json:"withheld_attributes,omitempty" is:"items=100 length=400 text=word" flag:"withhold" usage:"attribute of people that no application, key or webhook gets" doc:"Attributes of people that no application, key or webhook gets."`
+	Withheld     []string     `json:"withheld_attributes,omitempty" may:"owner" is:"items=100 length=400 text=word" flag:"withhold" usage:"attribute of people that no application, key or webhook gets" doc:"Attributes of people that no application, key or webhook gets."`
 }
 
 // Root is the root user, whom SCIM never sees.
