@@ -9,10 +9,13 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 // hidden returns what a page keeps in the fields of a form that people do not see.
@@ -91,6 +94,33 @@ func TestConsole_rules(t *testing.T) {
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
 		t.Errorf("the rules before are not back: %s", teams())
 	}
+}
+
+// A preview looks at everybody, which takes seconds in a large organization. A review needs one, and a save one more, to see that the review
+// still holds.
+func TestConsole_rulesArePreviewedOnceForASave(t *testing.T) {
+	o := newOffice(t)
+	var previews atomic.Int32
+	o.parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
+		previews.Add(1)
+		return fsm.DryRun(view, c)
+	}
+	o.renew(1)
+	e := o.estate("acme")
+	e.group("Sales", e.provisioned("sam"))
+	once := func(path string, form url.Values, text string) string {
+		t.Helper()
+		previews.Store(0)
+		got := e.send(path, form)
+		if previews.Load() != 1 || !strings.Contains(got.body, text) {
+			t.Fatalf("%s of %s: %d previews, want one, and %q\n%s", form.Get("do"), path, previews.Load(), text, got.body)
+		}
+		return got.body
+	}
+	draft := hidden(once("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
+	once("/rules/review", with(draft, "do", "review"), "Enter 1 ")
+	once("/rules/review", with(draft, "do", "apply", "losing", "7"), "Enter 1 ")
+	once("/rules/review", with(draft, "do", "apply", "losing", "1"), "Previous versions")
 }
 
 // A form holds hundreds of rules, and what is left of them when it comes back is what was sent.

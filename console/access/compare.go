@@ -8,6 +8,7 @@ import (
 	"hash"
 	"slices"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
@@ -17,7 +18,7 @@ type Difference struct {
 	People int // how many there are
 	Gain   int // how many get a team or a role, or a higher role, that they do not have
 	Lose   int // how many lose one, or get a lower one; somebody who does both counts twice
-	Owners int // how many owners there are afterwards, the root user among them
+	Owners int // how many owners there are afterwards, the root user among them; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
 	Page   []Person // those whom something changes for, the next Ask.Size of them
@@ -63,6 +64,10 @@ func (a *Ask) turned(user *directory.User) bool {
 func Compare(before, after *state.Organization, ask Ask) Difference {
 	c := comparison{
 		before: before, after: after, ask: ask, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
+	}
+	if before == after {
+		c.People = ledger.Count(before.AllUsers())
+		return c.done()
 	}
 	c.made()
 	for user := range before.AllUsers() {

@@ -37,17 +37,25 @@ func (s *Service) preview(at api.At, c *choice, page api.Paging) (api.AccessPrev
 		}
 		ask.Source, ask.Number = directory.Source(min(source, 255)), directory.Number(number)
 	}
-	result, view := s.try(c.view, command.Command{Organization: c.o.Record().ID, Actor: at.Actor, Payload: c.change})
-	if err := result.Err(); err != nil {
-		return api.AccessPreview{}, err
-	}
-	then, err := ledger.Find(view, at)
+	then, err := s.after(at, c)
 	if err != nil {
 		return api.AccessPreview{}, err
 	}
 	shown := showDifference(c.o, then.Rules(), Compare(c.o, then, ask), ask.Now)
 	shown.Collisions = collisions(c.o, c.change.Convert)
 	return shown, nil
+}
+
+// after returns the organization as it would be after the change.
+func (s *Service) after(at api.At, c *choice) (*state.Organization, error) {
+	if c.changesNothing() {
+		return c.o, nil
+	}
+	result, view := s.try(c.view, command.Command{Organization: c.o.Record().ID, Actor: at.Actor, Payload: c.change})
+	if err := result.Err(); err != nil {
+		return nil, err
+	}
+	return ledger.Find(view, at)
 }
 
 // syncing is how long after a change of the identity provider's more are likely.

@@ -58,7 +58,7 @@ func (s *Service) PutSettings(ctx context.Context, at api.At, in api.AccessChang
 			return &api.Outdated{Preview: now, Err: directory.Errorf(directory.KindConflict, "preview",
 				"since the preview groups or rules have changed: %d people would gain and %d lose something now", now.Gain, now.Lose)}
 		}
-		if len(in.Convert) == 0 && next.Same(present) {
+		if c.changesNothing() {
 			shown = showAccess(c.o, present)
 			return nil
 		}
@@ -89,13 +89,13 @@ type choice struct {
 	change *command.PutAccess
 }
 
+func (c *choice) changesNothing() bool {
+	return len(c.change.Convert) == 0 && c.change.Settings.Same(c.o.Rules().Settings())
+}
+
 // chosenAccess reads rules that a person wrote, in which groups and teams may be named.
 func (s *Service) chosenAccess(ctx context.Context, at api.At, in *api.AccessFields, convert []string) (*choice, error) {
-	view, err := s.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return nil, err
-	}
-	o, err := ledger.Find(view, at)
+	view, o, err := s.Read(ctx, at)
 	if err != nil {
 		return nil, err
 	}

@@ -112,28 +112,26 @@ func reviewRules(v *Visit) (Done, error) {
 	return Done{Once: shown, File: "review"}, err
 }
 
-// applyRules puts a draft in force. Whoever takes something away types how many people that concerns.
+// applyRules puts a draft in force. A visitor who takes something away types how many people that concerns. The form has the numbers of
+// the review, and they still hold if PutAccess accepts its digest, so the page needs no preview of its own.
 func applyRules(v *Visit) (Done, error) {
 	in, said, err := draft(v)
 	if said != nil || err != nil {
 		return Done{}, cmp.Or(err, said)
 	}
-	preview, err := ask(v, api.Do.PreviewAccess, api.AccessTrial{AccessFields: in.AccessFields, Conversion: converted(v)})
-	if err != nil {
-		return Done{}, err
-	}
-	seen := v.Form.Get("preview")
-	if seen == preview.Digest && preview.Lose > 0 && v.Form.Get("losing") != strconv.Itoa(preview.Lose) {
-		return Done{}, directory.Errorf(directory.KindInvalid, "losing", "type %d to confirm that so many people lose something", preview.Lose)
+	gain, _ := strconv.Atoi(v.Form.Get("gain"))
+	lose, _ := strconv.Atoi(v.Form.Get("lose"))
+	if lose > 0 && v.Form.Get("losing") != strconv.Itoa(lose) {
+		return Done{}, directory.Errorf(directory.KindInvalid, "losing", "type %d to confirm that so many people lose something", lose)
 	}
 	before, err := ask(v, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return Done{}, err
 	}
 	after, err := ask(v, api.Do.PutAccess, api.AccessChange{
-		AccessFields: in.AccessFields, Confirm: v.Form.Get("confirm"), Conversion: converted(v), Version: in.Version, Preview: seen,
+		AccessFields: in.AccessFields, Confirm: v.Form.Get("confirm"), Conversion: converted(v), Version: in.Version, Preview: v.Form.Get("preview"),
 	})
-	done := Done{Text: "The mappings were updated. %d people gained access, %d lost access.", About: []any{preview.Gain, preview.Lose}, To: "/rules"}
+	done := Done{Text: "The mappings were updated. %d people gained access, %d lost access.", About: []any{gain, lose}, To: "/rules"}
 	if after.Version != before.Version {
 		done.Undo = "/rules/review?version=" + strconv.FormatUint(before.Version, 10)
 	}

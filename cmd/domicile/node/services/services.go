@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/console"
+	"domicile/console/access"
 	"domicile/console/backup"
 	"domicile/console/ledger"
 	"domicile/console/phone"
@@ -58,6 +59,7 @@ type Parts struct {
 	Brand        func() *ui.Brand                         // nil: Domicile
 	Language     *ui.Language                             // of mails that no browser asked for; nil: English
 	Phone        phone.Sender                             // nil: the region sends no codes to telephones
+	Try          access.Try                               // the console's dry runs; nil: fsm.DryRun
 	Backups      *backup.Store                            // nil: the region keeps none
 
 	OperatorToken  func() [32]byte // its hash; nil: none is good
@@ -106,9 +108,12 @@ func New(p Parts) (*Services, error) {
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: place, Region: p.Region, NewID: seal.NewID, Now: p.Now,
 		Registry: p.Registry,
 	})
+	if p.Try == nil {
+		p.Try = fsm.DryRun
+	}
 	s.Console, err = console.New(console.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Operator: p.Operator, Keyring: p.Keyring, Identity: p.Identity, Region: p.Region,
-		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: fsm.DryRun, Refuses: s.SignIn.Refuses, Used: s.Recorder.Used, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
+		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: p.Try, Refuses: s.SignIn.Refuses, Used: s.Recorder.Used, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
 		Others: slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()), Resources: engine,
 	})
 	if err != nil {
