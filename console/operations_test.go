@@ -32,7 +32,7 @@ var least = map[api.Authority]string{
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit`,
 	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
-		createTeam deleteTeam listUserAttributes`,
+		createTeam deleteTeam listUserAttributes explainUserAccess`,
 	api.Person: `getTeam updateTeam listTeamMembers putTeamMember removeTeamMember`,
 	api.BreakGlass: `getOrganization listConnections enableConnection disableConnection getConnection rotateSecret dropPreviousSecret pinAlgorithm
 		createConnectionRequest listConnectionRequests getConnectionRequest editConnectionRequest deleteConnectionRequest getConnectionSetup

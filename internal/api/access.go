@@ -1,23 +1,21 @@
 package api
 
-import (
-	"cmp"
-	"time"
-)
+import "time"
 
 // AccessOperations are those about what groups lead to, and what was given by hand.
 type AccessOperations struct {
-	GetAccess          Operation[None, Access]               `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
-	PreviewAccess      Operation[AccessTrial, AccessPreview] `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"Nothing is changed. The people come by page; the counts are those of all."`
-	PutAccess          Operation[AccessChange, Access]       `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Wants the digest of their preview, and is refused where they would change something else by now: the problem has the present preview."`
-	TakeOverGroups     Operation[TakeOver, Access]           `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"For an identity provider that deletes a group and makes it again without its externalId."`
-	ListAccessVersions Operation[None, AccessVersions]       `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"Putting some back is a change like any other: preview them, then put them."`
-	ListGroups         Operation[GroupQuery, Groups]         `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups that the identity provider sent, and what each leads to"`
-	DeleteGroup        Operation[None, None]                 `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Refused unless SCIM is off."`
-	GetUserAccess      Operation[None, UserAccess]           `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Tell a user's roles and teams, and why the user has each"`
-	ListRolesToGive    Operation[None, Roles]                `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that people can be given beside owner and administrator"`
-	GiveRole           Operation[RoleGiven, UserAccess]      `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Give a user a role in the organization by hand" more:"owner, administrator, or a role of the region. Of owner and administrator a user is given one."`
-	TakeRole           Operation[None, None]                 `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Take back a role that a user was given by hand"`
+	GetAccess          Operation[None, Access]                      `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
+	PreviewAccess      Operation[AccessTrial, AccessPreview]        `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"Nothing is changed. The people come by page; the counts are those of all."`
+	PutAccess          Operation[AccessChange, Access]              `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Wants the digest of their preview, and is refused where they would change something else by now: the problem has the present preview."`
+	TakeOverGroups     Operation[TakeOver, Access]                  `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"For an identity provider that deletes a group and makes it again without its externalId."`
+	ListAccessVersions Operation[None, AccessVersions]              `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"Putting some back is a change like any other: preview them, then put them."`
+	ListGroups         Operation[GroupQuery, Groups]                `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups that the identity provider sent, and what each leads to"`
+	DeleteGroup        Operation[None, None]                        `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Refused unless SCIM is off."`
+	GetUserAccess      Operation[None, UserAccess]                  `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Tell a user's roles and teams, and why the user has each"`
+	ExplainUserAccess  Operation[AccessQuestion, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Tell why a user has one role or team, or why not"`
+	ListRolesToGive    Operation[None, Roles]                       `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that people can be given beside owner and administrator"`
+	GiveRole           Operation[RoleGiven, UserAccess]             `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Give a user a role in the organization by hand" more:"owner, administrator, or a role of the region. Of owner and administrator a user is given one."`
+	TakeRole           Operation[None, None]                        `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Take back a role that a user was given by hand"`
 }
 
 // AccessFields is how the identity provider's groups lead to teams and roles.
@@ -109,29 +107,6 @@ type Access struct {
 	Modified *time.Time `json:"updated_at,omitempty" label:"changed"`
 }
 
-// GroupsTo names the groups that lead to a role in the organization by the rules of the mode in force or, without a role, to a team. One
-// of which no name is known has its id.
-func (a *Access) GroupsTo(role string, team *Team) (names []string) {
-	roles := a.Auto.Roles
-	if a.Mode == "manual" {
-		roles = a.Manual.Roles
-		for _, m := range a.Manual.Teams {
-			if role == "" && m.Team == team.ID {
-				names = append(names, cmp.Or(m.Name, m.Group))
-			}
-		}
-	}
-	for _, m := range roles {
-		if m.Role == role {
-			names = append(names, cmp.Or(m.Name, m.Group))
-		}
-	}
-	if role == "" && team.Group != nil && a.Mode != "manual" {
-		names = append(names, team.Group.DisplayName)
-	}
-	return names
-}
-
 // AccessVersions are rules that may be put back, the last first.
 type AccessVersions struct {
 	Versions []Access `json:"versions"`
@@ -200,6 +175,21 @@ type UserAccess struct {
 	Teams []UserInTeam `json:"teams"`
 
 	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"Groups of the user that make no team, because the filter leaves them out."`
+}
+
+// AccessQuestion asks about one role or team of a user.
+type AccessQuestion struct {
+	Of string `json:"of" is:"required text=name" doc:"A role's id, or else a team's id or name."`
+}
+
+// AccessExplanation says why a user has a role or a team, or why not.
+type AccessExplanation struct {
+	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The first of these that is true. has: the user has it; filtered: there is no such team, because the filter leaves out the user's group of that name; unknown: there is no such role or team; deactivated: the user is deactivated; unmapped: no group is mapped to it; waiting: group mappings are on hold; not_provisioned: groups do not count for the user; not_in_group: the user is in none of the groups."`
+	UserName string     `json:"user_name"`
+	Role     string     `json:"role,omitempty" doc:"The role that was asked about."`
+	TeamName string     `json:"team_name,omitempty" doc:"Of the team that was asked about."`
+	Groups   []string   `json:"groups" doc:"Names of the groups that are mapped to it."`
+	Access   UserAccess `json:"access" doc:"The part of the user's access that concerns it."`
 }
 
 // GroupWithoutTeam is a group that the filter leaves out.

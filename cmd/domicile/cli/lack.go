@@ -2,83 +2,54 @@ package cli
 
 import (
 	"fmt"
-	"slices"
+	"net/url"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"domicile/console/access"
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
-// seek finds what a name means: a role, or else a team.
-func (t *target) seek(cmd *cobra.Command, organization, name string) (role string, team api.Team, err error) {
-	if slices.Contains([]string{"member", "administrator", "owner"}, name) {
-		return name, team, nil
-	}
-	if _, err = call(t, cmd, api.Do.GetRole, []string{name}, nil); !isNotFound(err) {
-		return name, team, err
-	}
-	if team, err = call(t, cmd, api.Do.GetTeam, []string{organization, name}, nil); err != nil {
-		err = fmt.Errorf("%w, and no such role", err)
-	}
-	return "", team, err
-}
-
-// explainOne tells why somebody has one team or role, or why not.
+// explainOne says why somebody has one team or role, or why not.
 func (t *target) explainOne(cmd *cobra.Command, args []string) error {
-	has, err := call(t, cmd, api.Do.GetUserAccess, args[:2], nil)
+	found, err := call(t, cmd, api.Do.ExplainUserAccess, args[:2], url.Values{"of": {args[2]}})
 	if err != nil {
 		return err
 	}
-	role, team, err := t.seek(cmd, args[0], args[2])
-	if err != nil {
-		for _, group := range has.WithoutTeam {
-			if name := directory.Fold(args[2]); name == directory.Fold(group.DisplayName) || name == directory.Fold(group.Formerly) {
-				return t.Done(cmd.OutOrStdout(), "There is no team %s: %s.", args[2], filteredOut(&group))
-			}
-		}
-		return err
+	switch found.Outcome {
+	case "has":
+		return t.print(cmd.OutOrStdout(), found.Access, explained(&found.Access))
+	case "unknown":
+		return fmt.Errorf("there is no team %q, and no such role", args[2])
+	case "filtered":
+		return t.Done(cmd.OutOrStdout(), "There is no team %s: %s.", args[2], filteredOut(&found.Access.WithoutTeam[0]))
 	}
-	rules, err := call(t, cmd, api.Do.GetAccess, args[:1], nil)
-	if err != nil {
-		return err
+	what := "a place in team " + found.TeamName
+	if found.Role != "" {
+		what = "the role " + found.Role
 	}
-	found := access.Explain(&has, &rules, role, &team)
-	if found.Has {
-		return t.print(cmd.OutOrStdout(), found.Part, explained(&found.Part))
-	}
-	user, err := call(t, cmd, api.Do.GetUser, args[:2], nil)
-	if err != nil {
-		return err
-	}
-	what := "a place in team " + team.Name
-	if role != "" {
-		what = "the role " + role
-	}
-	return t.Done(cmd.OutOrStdout(), "%s does not have %s: %s.", user.UserName, what, lacking(&found, &user))
+	return t.Done(cmd.OutOrStdout(), "%s does not have %s: %s.", found.UserName, what, lacking(&found))
 }
 
-// lacking says why somebody does not have what is sought.
-func lacking(l *access.Lack, user *api.UserWithGroups) string {
+// lacking says why somebody does not have a team or role.
+func lacking(found *api.AccessExplanation) string {
 	var groups []string
-	for _, name := range l.Groups {
+	for _, name := range found.Groups {
 		groups = append(groups, strconv.Quote(name))
 	}
 	leads, them := "group "+strings.Join(groups, "")+" leads there", "it"
 	if len(groups) > 1 {
 		leads, them = "groups "+strings.Join(groups, ", ")+" lead there", "any of them"
 	}
-	switch {
-	case !user.Active:
+	switch found.Outcome {
+	case "deactivated":
 		return "the person is deactivated"
-	case len(groups) == 0:
+	case "unmapped":
 		return "no group leads there, and nobody gave it by hand"
-	case l.Waiting:
+	case "waiting":
 		return leads + ", but groups give nothing until domicile mapping activate"
-	case user.Source != "scim":
+	case "not_provisioned":
 		return leads + ", but groups count only for people whom the identity provider created"
 	}
 	return leads + ", and the person is not in " + them

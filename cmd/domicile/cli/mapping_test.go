@@ -204,4 +204,12 @@ func TestExplain_one(t *testing.T) {
 		}
 	}
 	s.fails(1, `there is no team "Nix", and no such role`, "explain", "acme", "ada", "Nix")
+	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
+	s.run("team", "create", "acme", "--name", "IT")
+	s.run("mapping", "apply", "acme", writeFile(t, "mapped.json", `{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
+	if out := s.run("explain", "acme", "ada", "IT"); !strings.Contains(out, `group "Sales" leads there, but groups give nothing until`) {
+		t.Errorf("while groups wait: %s", out)
+	}
+	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
+	s.fails(1, "IT could be each of 2; say which by its id", "explain", "acme", "ada", "IT")
 }
