@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// CallerOf says as what somebody who is signed in uses the console. A break-glass address, and the root user's, must still be one: its
+// CallerOf returns the authority of a signed-in person in the console. A break-glass address, and the root user's, must still be one: its
 // session may be there a moment longer. Errors: KindUnavailable.
 func (s *Service) CallerOf(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())

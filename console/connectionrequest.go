@@ -438,7 +438,7 @@ func trustedToShare(s *directory.ConnectionSettings, given bool) error {
 		"another provider's. Have the connection's own redirect address registered instead, unless you trust this provider")
 }
 
-// mayStep checks what the ledger cannot tell the person who has to mend it.
+// mayStep checks what the ledger could not explain to the person who has to fix it.
 func mayStep(view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep) error {
 	if !request.State.MayTake(step) {
 		return directory.Errorf(directory.KindConflict, "state", "the request is %s; it cannot take the step %q", request.State, step)

@@ -317,7 +317,7 @@ func TestConnectionRequest_trustSharedCallback(t *testing.T) {
 	}
 	h.steps(t, r, "activate")
 
-	// Where it says who it is, or has an address of its own, nobody's trust is wanted, and none is noted.
+	// Where it says who it is, or has an address of its own, no confirmation of trust is needed, and none is noted.
 	issuer.Set("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
 	if r := h.request(t, org, in, "submit", "approve"); r.Note != "look again" {

@@ -44,7 +44,7 @@ func (s *Service) inviteUser(ctx context.Context, at api.At, in api.NewUser) (ap
 	return made, nil
 }
 
-// sendInvitation mails somebody who was invited and has not come the link again. Errors: KindNotFound; KindInvalid for an end that is over;
+// sendInvitation mails the link of an open invitation again. Errors: KindNotFound; KindInvalid for an end that is over;
 // KindForbidden for an owner's invitation; KindConflict when the person has come, and right after another mail.
 func (s *Service) sendInvitation(ctx context.Context, at api.At, in api.InvitationAgain) (shown api.UserWithGroups, err error) {
 	id := directory.ResourceID(at.ID)

@@ -67,8 +67,8 @@ func (s *Service) linksOf(ctx context.Context, at api.At) (*state.Organization, 
 	return o, slices.SortedStableFunc(o.LinksOf(user), func(a, b *directory.Link) int { return cmp.Compare(a.Created, b.Created) }), nil
 }
 
-// deleteLink unties an identity from a user and ends the user's sessions that came through its connection. At the next
-// sign-in the identity is tied anew, by the same rules as the first time. Errors: KindNotFound.
+// deleteLink unlinks an identity from a user and ends the user's sessions that came through its connection. At the next
+// sign-in the identity is linked again, by the same rules as the first time. Errors: KindNotFound.
 func (s *Service) deleteLink(ctx context.Context, at api.At, _ api.None) (api.None, error) {
 	_, links, err := s.linksOf(ctx, at)
 	if err != nil {

@@ -202,7 +202,7 @@ func organizations(view *state.View) iter.Seq[*directory.Organization] {
 }
 
 // updateOrganization changes the named fields; an owner may change some of them. Errors as for createOrganization, KindNotFound, and
-// KindConflict when SCIM cannot take the step: it is none of directory.ProvisioningState.May, or sign-in is not live yet.
+// KindConflict when SCIM cannot take the step: directory.ProvisioningState.May does not allow it, or sign-in is not live yet.
 func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patch[api.OrganizationChange]) (api.Organization, error) {
 	if err := ownersMayName(at.Authority, in.Names()); err != nil {
 		return api.Organization{}, err
@@ -344,7 +344,7 @@ func asciiDomain(name string) string {
 	return ascii
 }
 
-// lowerASCII leaves letters beyond ASCII alone: a look-alike must be refused, not mended.
+// lowerASCII leaves letters beyond ASCII alone: a look-alike must be refused, not corrected.
 func lowerASCII(r rune) rune {
 	if r >= 'A' && r <= 'Z' {
 		return r + ('a' - 'A')

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/text"
 )
 
-// person finds rows of a log by whom they tell of, as people call somebody: by an id, a user name or an address, or by part of a name or
-// address. Whoever is gone is found as long as the row or the directory has the name.
+// person finds the rows of a log that are about one person: by an id, a user name or an address, or by part of a name or
+// address. A deleted person is found as long as the row or the directory has the name.
 type person struct {
 	o     *state.Organization
 	asked string
@@ -29,7 +29,7 @@ func personCalled(o *state.Organization, asked string) *person {
 	return &person{o, asked, directory.Fold(asked), make(map[directory.ResourceID]bool)}
 }
 
-// user finds somebody who is there, or may be restored.
+// user finds a user, also a deleted one that can be restored.
 func userOf(o *state.Organization, id directory.ResourceID) *directory.User {
 	if user, ok := o.User(id); ok {
 		return user

@@ -45,7 +45,7 @@ func newHarness(t *testing.T) *harness {
 	return h
 }
 
-// open makes the service anew, with these resolvers.
+// open makes a new service, with these resolvers.
 func (h *harness) open(t *testing.T, servers ...*dnstest.Server) {
 	t.Helper()
 	d := deps(t, h)

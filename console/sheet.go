@@ -93,7 +93,7 @@ func cellOf(v any) string {
 }
 
 // asText keeps a spreadsheet from reading a text as a formula, or as a number that it would show otherwise. Such a text has a ' in front, and
-// so has one that begins with ': whoever takes the first ' away has every text as it was.
+// so has one that begins with ': removing the first ' always gives the original text.
 func asText(text string) string {
 	if text != "" && (strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
 		strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || looksLikeAnotherNumber(text)) {

@@ -50,7 +50,7 @@ func (s *Service) onTrial(ctx context.Context) (*Trial, *Service, error) {
 }
 
 // TryConnectionRequest returns a throw-away ledger in which a connection request is in force, or a connection is on, for a sign-in that is only
-// a test. Who may edit the request may test it. Errors, besides those of Allow: those of the steps that the request still has before it.
+// a test. A caller who may edit the request may test it. Errors, besides those of Allow: those of the steps that the request still has before it.
 func (s *Service) TryConnectionRequest(ctx context.Context, at api.At) (*Trial, error) {
 	if err := Allow(at, api.Do.EditConnectionRequest.Need); err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (s *Service) TryConnectionRequest(ctx context.Context, at api.At) (*Trial, 
 	if err != nil {
 		return nil, err
 	}
-	at.Authority = api.Operator // who may test it is decided
+	at.Authority = api.Operator // the caller was checked above
 	if _, err := there.getConnectionRequest(ctx, at, api.None{}); directory.KindOf(err) == directory.KindNotFound {
 		_, err := there.switchConnection(true)(ctx, at, api.None{})
 		return t, err
@@ -88,7 +88,7 @@ func (s *Service) previewSignIn(ctx context.Context, at api.At, in api.SignInTri
 		return api.SignInPreview{}, err
 	}
 	view := t.view
-	at.Authority = api.Operator // who may look at it is decided; some of the changes are the operator's
+	at.Authority = api.Operator // the caller was checked already; some of the changes are the operator's
 	switch in {
 	case api.SignInTrial{}:
 		err = oneChange()

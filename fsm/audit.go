@@ -48,7 +48,7 @@ func (tx *applying) audit() {
 	}
 }
 
-// linked ties a row to the last one of its chain. Its salts come from the request id, which is random, shown to nobody, and soon forgotten.
+// linked ties a row to the last one of its chain. Its salts come from the request id, which is random, never shown, and soon forgotten.
 func (tx *applying) linked(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
 	if tx.state.Level() >= command.SeventhLevel {
 		row.Follow(last(row.Chain()), tx.id[:])

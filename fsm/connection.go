@@ -157,7 +157,7 @@ func pin(tx *applying, o *state.Organization, connection *directory.Connection, 
 	writeAlgorithm(tx, o, connection, directory.Cut(algorithm, directory.MaxAlgorithm))
 }
 
-// writeAlgorithm gives a connection another signing algorithm, and another version: somebody who signs in meanwhile is judged anew.
+// writeAlgorithm gives a connection another signing algorithm, and another version: a sign-in in progress is checked again.
 func writeAlgorithm(tx *applying, o *state.Organization, connection *directory.Connection, algorithm string) {
 	detail := cmp.Or(algorithm, "none")
 	if connection.Algorithm != "" && connection.Algorithm != algorithm {

@@ -294,7 +294,7 @@ func TestPutConnection_reminders(t *testing.T) {
 		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes", "connection.changed connection secret_expires")
 }
 
-// Somebody who is no more a break-glass address, or the root user's, is signed out at once.
+// An address that is no longer a break-glass address, or the root user's, is signed out at once.
 func TestOrganizations_breakGlass(t *testing.T) {
 	l := newLedger(t).acme(0).raised()
 	fields := command.OrganizationFields{

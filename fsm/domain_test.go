@@ -89,7 +89,7 @@ func TestDomains_rules(t *testing.T) {
 	l.refuse("acme", &command.CheckDomain{Name: "new.example"}, directory.KindNotFound)
 	l.refuse("acme", &command.DeleteDomain{Name: "new.example"}, directory.KindNotFound)
 
-	// Two claim one domain: who proves it first has it.
+	// Two claim one domain: the first to prove it gets it.
 	put := &command.PutDomain{Name: "new.example", Challenge: "challenge"}
 	l.do("acme", put)
 	l.do("other", put)

@@ -79,7 +79,7 @@ func (tx *applying) noteImported(o *state.Organization, user *directory.User) {
 	})
 }
 
-// endWaiting keeps the identity provider from getting back an imported person who is taken from it later.
+// endWaiting keeps the identity provider from claiming an imported person again after they are converted to manual management.
 func endWaiting(o *state.Organization, id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok && imported.Waits {
 		next := *imported

@@ -59,8 +59,8 @@ func (tx *applying) endedByProvider(o *state.Organization, address string) strin
 	return ""
 }
 
-// yield removes somebody for a new user, who gets what an open invitation gave. The provider speaks for the organization's own addresses only:
-// behind another one there may be somebody else, who does not become an owner so.
+// yield removes somebody for a new user, who gets what an open invitation gave. The provider is trusted only for the organization's own domains:
+// another address may belong to somebody else, who must not become an owner this way.
 func (tx *applying) yield(o *state.Organization, old, next *directory.User) {
 	inherit(o, old, next)
 	invitation, invited := o.Invitation(old.ID)
@@ -103,7 +103,7 @@ func (tx *applying) invite(o *state.Organization, user *directory.User, expires 
 	})
 }
 
-// invitedTo finds what somebody who is not there yet is given.
+// invitedTo finds the teams and roles that an invited person gets.
 func (tx *applying) invitedTo(o *state.Organization, p *command.Invitation) ([]*directory.Grant, *directory.Error) {
 	switch {
 	case p.Expires != 0 && p.Expires <= tx.now:

@@ -83,7 +83,7 @@ func TestKeys_open(t *testing.T) {
 	l.refuse("acme", &command.OpenKey{ID: "program", Expires: end}, directory.KindNotFound)
 }
 
-// One too many is refused; those that have expired make room.
+// One too many is refused; expired keys do not count.
 func TestKeys_bounded(t *testing.T) {
 	l := newLedger(t).acme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})

@@ -80,7 +80,7 @@ func deleteOrganization(tx *applying, o *state.Organization, _ *command.DeleteOr
 	return tx.changed(o.Record().Created), nil
 }
 
-// namesFree checks that slug, reference id and domains belong to nobody else.
+// namesFree checks that slug, reference id and domains belong to no other organization.
 func namesFree(tx *applying, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "slug", "slug %q is taken", f.Slug)
@@ -109,7 +109,7 @@ func writeOrganization(tx *applying, old, next *directory.Organization) {
 	}
 }
 
-// retell has the feed tell again of those whom applications see otherwise now: with other attributes, or with an address that is verified or
+// retell adds events for the people whom applications now see differently: with other attributes, or with an address that is verified or
 // is not any more.
 func retell(tx *applying, old, next *directory.Organization) {
 	disclosure := !slices.Equal(old.Withheld, next.Withheld) && slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
@@ -128,7 +128,7 @@ func retell(tx *applying, old, next *directory.Organization) {
 	}
 }
 
-// welcome lets those who may sign in here from now on know how.
+// welcome mails a set-up link to a new root address and to new break-glass addresses.
 func welcome(tx *applying, old, next *directory.Organization) {
 	if tx.state.Level() < command.SecondLevel {
 		return

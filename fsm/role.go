@@ -58,7 +58,7 @@ func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 	return roles
 }
 
-// roleKnown refuses a role that there is not.
+// roleKnown refuses a role that does not exist.
 func (tx *applying) roleKnown(field string, id directory.RoleID) *directory.Error {
 	if !tx.state.HasRole(id) {
 		return directory.Errorf(directory.KindInvalid, field, "there is no role %q", id)

@@ -35,7 +35,7 @@ func moveRoot(tx *applying, o *state.Organization, p *command.MoveRoot) (command
 	drop(tx, o, old.RootEmail)
 	next := giveRoot(tx, old, p.To, append(moves, directory.RootMove{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &kept)
-	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass { // which begins anew
+	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass { // which starts without credentials
 		tx.message(directory.Message{Kind: directory.MessageSetup, Subject: old.RootEmail})
 	}
 	tx.message(directory.Message{Kind: directory.MessageRootMoved, Subject: old.RootEmail, Detail: p.To})

@@ -304,6 +304,6 @@ func TestDeleteLink(t *testing.T) {
 	}
 	again := l.detailed(0, 2)
 	again.Subject = "another name"
-	l.do("acme", again) // the user may be tied anew
+	l.do("acme", again) // the user may be linked again
 	l.sound()
 }

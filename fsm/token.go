@@ -90,7 +90,7 @@ func consumable(tx *applying, p *command.CreateToken) *directory.Error {
 	return nil
 }
 
-// addToken makes room for a token and adds it.
+// addToken adds a token, and drops the oldest of its kind if there are too many.
 func addToken(tx *applying, o *state.Organization, t *command.NewToken) {
 	held := slices.Collect(o.TokensOf(t.Kind, t.Client))
 	most := t.Kind.Most()

@@ -46,7 +46,7 @@ func TestMoveUser_invited(t *testing.T) {
 	}
 }
 
-// Whoever has the address before keeps nothing of the account: no session, no passkey.
+// The holder of the old address keeps nothing of the account: no session, no passkey.
 func TestMoveUser_came(t *testing.T) {
 	l := fifth(t)
 	l.do("acme", &command.PutPasskey{Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}})

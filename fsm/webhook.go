@@ -31,7 +31,7 @@ func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", old.Version, p.ExpectVersion)
 	case had:
 		next.Actor, next.Created, next.WebhookProgress = old.Actor, old.Created, old.WebhookProgress
-		next.Resume = 0 // whoever changes it wants to see whether it works
+		next.Resume = 0 // try at once, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
 			// The event that its receiver did not want has its whole time again, and people hear of new trouble.
 			next.Gone, next.Failing, next.Told = 0, 0, false
@@ -61,7 +61,7 @@ func deleteWebhook(tx *applying, p *command.DeleteWebhook) (command.Result, *dir
 	return tx.changed(webhook.Created), nil
 }
 
-// ackWebhook tells the people who can mend a webhook once that the same event is refused for long, or that it is paused because its receiver is gone.
+// ackWebhook notes a webhook's progress. It mails once if the same event is refused for a long time, or if the receiver is gone and it pauses.
 func ackWebhook(tx *applying, p *command.AckWebhook) (command.Result, *directory.Error) {
 	old, ok := tx.state.Webhook(tx.organizationID, p.ID)
 	if !ok || old.Cursor != p.Before {

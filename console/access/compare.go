@@ -21,7 +21,7 @@ type Difference struct {
 	Owners int // how many owners there are afterwards, the root user among them; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
-	Page   []Person // those whom something changes for, the next Ask.Size of them
+	Page   []Person // the next Ask.Size people whose access changes
 	More   bool     // there are others after them
 	Digest string   // equal if, and only if, the same people gain and lose the same
 }
@@ -31,7 +31,7 @@ type TeamDifference struct {
 	ID         directory.TeamID
 	Name       string
 	New, Gone  bool
-	Gain, Lose int // people who come in or are made its administrators; who leave or are so no longer
+	Gain, Lose int // people who join or become its administrators, and people who leave or stop being administrators
 }
 
 // RoleDifference is what changes for a role in the organization.
@@ -40,7 +40,7 @@ type RoleDifference struct {
 	Gain, Lose int
 }
 
-// Person is somebody whom something changes for.
+// Person is somebody whose access changes.
 type Person struct {
 	User          *directory.User
 	Before, After directory.Access
@@ -54,7 +54,7 @@ type Ask struct {
 	Now    directory.Time
 }
 
-// turned reports whether a person is on a page before.
+// turned reports whether a person is on an earlier page.
 func (a *Ask) turned(user *directory.User) bool {
 	return user.Source < a.Source || user.Source == a.Source && user.Number <= a.Number
 }
@@ -81,7 +81,7 @@ func Compare(before, after *state.Organization, ask Ask) Difference {
 	return c.done()
 }
 
-// accessOf is none for somebody who is not there.
+// accessOf returns a user's access; it is empty if the user does not exist.
 func accessOf(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
 	user, there := o.UserByNumber(n)
 	if !there {
@@ -99,7 +99,7 @@ type comparison struct {
 	teams  map[directory.TeamID]*TeamDifference
 	roles  map[directory.RoleID]*RoleDifference
 
-	gains, loses bool // the person who is looked at
+	gains, loses bool // of the current person
 }
 
 // made notes the teams that groups make by one of the two settings only.

@@ -25,7 +25,7 @@ func Count(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	return len(slices.Compact(people))
 }
 
-// counts remembers the counts of one organization. Any change of an organization makes a new record of it, and the counts begin anew. A grant
+// counts remembers the counts of one organization. Any change of an organization makes a new record of it, and the counts start again. A grant
 // that has ended may be counted until it is swept, which is such a change.
 type counts struct {
 	mu    sync.Mutex

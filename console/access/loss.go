@@ -48,7 +48,7 @@ func MostlyBy(o *state.Organization, l *directory.Loss) (most *directory.Taking)
 	return most
 }
 
-// ListLosses returns a page of what was taken away, the last first. Errors: KindInvalid, KindNotFound.
+// ListLosses returns a page of losses, newest first. Errors: KindInvalid, KindNotFound.
 func (s *Service) ListLosses(ctx context.Context, at api.At, in api.Paging) (api.Losses, error) {
 	size, older, err := ledger.NewestFirst(in)
 	if err != nil {

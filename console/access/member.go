@@ -15,7 +15,7 @@ func Members(o *state.Organization, id directory.TeamID, after directory.Number,
 	return people(sourcesOf(o, id, now), after)
 }
 
-// people iterates over those whom sources have, in the order of their numbers, from the first above after.
+// people iterates over the users in sources, in the order of their numbers, from the first above after.
 func people(sources []source, after directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for {
@@ -47,7 +47,7 @@ func active(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[
 	}
 }
 
-// inGroup returns who is in a group by the identity provider, and who by a restoration.
+// inGroup returns the provisioned and the restored members of a group.
 func inGroup(o *state.Organization) []func(group, n directory.Number) iter.Seq[directory.Number] {
 	return []func(group, n directory.Number) iter.Seq[directory.Number]{o.MembersAfter, o.RestoredIn}
 }

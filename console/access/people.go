@@ -90,7 +90,7 @@ func Called(o *state.Organization, field, name string) (Team, error) {
 	return Team{}, directory.Errorf(directory.KindInvalid, field, "there is no team %q", directory.Cut(name, 128))
 }
 
-// Invitation reads what somebody is to be given who is not there yet. Errors: KindInvalid with the field; KindForbidden for more than the
+// Invitation reads the teams and roles that an invited person will get. Errors: KindInvalid with the field; KindForbidden for more than the
 // caller has.
 func Invitation(o *state.Organization, at api.At, in *api.NewUser) (command.Invitation, error) {
 	invitation := command.Invitation{Expires: timeOf(in.Expires), Confirmed: in.Confirm}

@@ -384,7 +384,7 @@ func TestMembers_scanned(t *testing.T) {
 	})
 }
 
-// Whoever has a role is found by it, also by a place in a group that was restored.
+// A search by role finds everybody who has it, also by a place in a group that was restored.
 func TestFilter_scanned(t *testing.T) {
 	inTowns(t, func(w *town) {
 		for loss := range w.organization().Losses() {

@@ -22,7 +22,7 @@ func (s *Service) GetSettings(ctx context.Context, at api.At, _ api.None) (api.A
 	return showAccess(o, o.Rules().Settings()), nil
 }
 
-// ListVersions returns what was in force before, the last first. Errors: KindNotFound.
+// ListVersions returns the earlier rules, newest first. Errors: KindNotFound.
 func (s *Service) ListVersions(ctx context.Context, at api.At, _ api.None) (api.AccessVersions, error) {
 	o, err := s.Organization(ctx, at)
 	if err != nil {
@@ -200,7 +200,7 @@ func (n *naming) teams(field string, list []api.GroupTeam) []directory.GroupTeam
 	return once(mappings)
 }
 
-// once leaves out what a list says again.
+// once removes duplicates from a list.
 func once[T comparable](list []T) []T {
 	seen := make(map[T]bool, len(list))
 	return slices.DeleteFunc(list, func(one T) bool {

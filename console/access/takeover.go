@@ -42,7 +42,7 @@ func (n *groupNames) of(origin directory.ResourceID) ruledGroup {
 	return ruledGroup{group.DisplayName, n.state(group, false)}
 }
 
-// state says whether a group is there, or else the one group that has its name now.
+// state reports whether a group is gone, and if so, the one group that has its name now.
 func (n *groupNames) state(group *directory.Group, there bool) api.GroupState {
 	if there {
 		return api.GroupState{}

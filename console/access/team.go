@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// Team is one that there is: a group makes it, or it is kept, or both.
+// Team is an existing team: a group makes it, or it is kept, or both.
 type Team struct {
 	ID directory.TeamID
 	directory.TeamFields

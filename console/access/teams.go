@@ -145,7 +145,7 @@ func (s *Service) putTeam(ctx context.Context, at api.At, id directory.TeamID, v
 	if _, err := s.Propose(ctx, at, &command.PutTeam{ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey}); err != nil {
 		return api.Team{}, err
 	}
-	at.ID, at.Authority = string(id), api.Operator // who may make it may see it
+	at.ID, at.Authority = string(id), api.Operator // a caller who may create it may read it
 	return s.GetTeam(ctx, at, api.None{})
 }
 
@@ -182,7 +182,7 @@ func (s *Service) ListMembers(ctx context.Context, at api.At, in api.Paging) (ap
 
 // PutMember makes a person a member of a team, or changes the member's role. The request names the person by id or by address: an
 // administrator of one team cannot list people to find an id. Errors: KindInvalid with the field, KindNotFound, KindForbidden, KindConflict for an override
-// of a role that there is not.
+// of a role that does not exist.
 func (s *Service) PutMember(ctx context.Context, at api.At, in api.Given) (api.UserAccess, error) {
 	o, _, err := s.team(ctx, at)
 	if err != nil {

@@ -106,8 +106,8 @@ func (c *ConnectionRequestChoices) Keep(inForce *ConnectionRequestChoices) {
 	}
 }
 
-// Over returns the choices with what they keep as it is in force. Of a request of release 0.5 nobody can tell whether no emergency address and no
-// freedom about telephone numbers were chosen or not spoken of; they count as not spoken of.
+// Over returns the choices with what they keep as it is in force. A request of release 0.5 does not show whether empty break-glass addresses and an
+// empty phone policy were chosen or left out; they count as left out.
 func (c ConnectionRequestChoices) Over(inForce *ConnectionRequestChoices) ConnectionRequestChoices {
 	if c.Kept == 0 {
 		if len(c.BreakGlass) == 0 {

@@ -57,7 +57,7 @@ const (
 	StepEnable   ConnectionRequestStep = "enable"   // disabled: in force again
 )
 
-// connectionRequestSteps say from where to where each step goes; who may take which is for the service to say.
+// connectionRequestSteps has the states before and after each step. The service decides who may take it.
 var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	from []ConnectionRequestState
 	to   ConnectionRequestState

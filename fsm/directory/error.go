@@ -53,7 +53,7 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Error is the one error that crosses packages. Detail is written for the person who can mend the request and holds no
+// Error is the one error that crosses packages. Detail is written for the person who can fix the request and holds no
 // secret; Err is the cause, for logs only.
 type Error struct {
 	Kind       Kind
@@ -74,7 +74,7 @@ func Unavailable(retry time.Duration, cause error, format string, args ...any) *
 	return &Error{Kind: KindUnavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: retry, Err: cause}
 }
 
-// Together returns several refusals of one request as one: the first, with the others beside it. What is none of ours, or no fault of the
+// Together returns several refusals of one request as one: the first, with the others beside it. What is not an *Error, or no fault of the
 // request, is returned alone.
 func Together(refusals ...error) error {
 	var all []*Error
@@ -115,7 +115,7 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// KindOf returns the kind of err, KindInternal when err is none of ours, and 0 when it is nil.
+// KindOf returns the kind of err, KindInternal when err is not an *Error, and 0 when it is nil.
 func KindOf(err error) Kind {
 	if err == nil {
 		return 0

@@ -1,6 +1,6 @@
 package directory
 
-// Invitation is open while somebody who was invited has not come: signed in, or set up how to. At its end the person goes for good.
+// Invitation is open until the invited person signs in or sets up credentials. If it expires, the person is erased.
 type Invitation struct {
 	Organization OrganizationID
 	User         ResourceID

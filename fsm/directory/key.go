@@ -24,7 +24,7 @@ const (
 	maxReturnURL        = 2048
 )
 
-// Key opens the API, or the console in a browser, for those who are nobody in the directory. The ledger has a hash, never the key.
+// Key opens the API, or the console in a browser, for callers that are not users of the directory. The ledger has a hash, never the key.
 type Key struct {
 	ID           KeyID
 	Organization OrganizationID // that it belongs to; "": the region

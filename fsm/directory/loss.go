@@ -16,7 +16,7 @@ type Loss struct {
 	People      int  // who lost something, each once
 	Memberships int  // of groups
 	Told        bool // it was much at once: owner and operator know
-	Partial     bool // some of it made room for what came later
+	Partial     bool // some of its facts were dropped, because the organization had too many
 
 	Restored   int    // memberships that stand beside the provider's facts
 	Given      int    // teams and roles that were given back by hand
@@ -162,7 +162,7 @@ func (l *Loss) GoesOn(now Time, actor string) bool {
 	return now < l.Last+lossPause && now < l.Begun+lossSpan && (l.Actor == actor || ByProvider(l.Actor) && ByProvider(actor))
 }
 
-// Closed reports whether nothing can be part of the loss any more at now, whoever takes it away.
+// Closed reports whether the loss is too old at now for any actor to continue it.
 func (l *Loss) Closed(now Time) bool { return now >= l.Begun+lossSpan }
 
 // Expired reports whether the time to restore something is over at now. What was restored stays.

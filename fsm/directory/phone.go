@@ -122,7 +122,7 @@ func IsPhone(number string) bool {
 const maxPhonesListed = 20
 
 // providedPhone returns the telephone number that a SCIM document has: the primary one, else a mobile one, else the first. One that
-// cannot be called from abroad, for want of a country code, is none.
+// has no country code is ignored.
 func providedPhone(document string) string {
 	list, ok := phoneNumbers(document)
 	if !ok {

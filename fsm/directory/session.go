@@ -60,7 +60,7 @@ const (
 	MaxSessionIdle         = 30 * day
 )
 
-// End is when the session ends, unless it is used before: at Expires, or for want of use.
+// End is when the session ends, unless it is used before: at Expires, or when it has been idle for too long.
 func (s *Session) End() Time {
 	if s.Idle > 0 {
 		return min(s.Expires, max(s.Seen, s.Created)+s.Idle)

@@ -53,7 +53,7 @@ type SignIn struct {
 	Measures   string       // in numbers what was odd about what the provider sent, such as "status=429 bytes=0"; empty: nothing
 }
 
-// Bounds of an organization's logs of sign-ins. They are two, so that somebody who is refused pushes nobody out who signed in.
+// Bounds of an organization's logs of sign-ins. There are two logs, so that refusals never push out successful sign-ins.
 const (
 	MaxSignIns      = 5000    // and one more for each person and group that there ever was
 	MostSignIns     = 100_000 // however many people there are

@@ -78,7 +78,7 @@ func ParseSyncMethod(name string) (m SyncMethod, ok bool) {
 	return SyncMethod(i), true
 }
 
-// SyncNote is what a service tells about a request, so that the ledger can write the sync log row of what came of it.
+// SyncNote describes a request, so that the ledger can write its row in the sync log.
 type SyncNote struct {
 	Method     SyncMethod
 	Request    string   // the request id, at most 64 bytes
@@ -184,7 +184,7 @@ func ownTexts(list []string) []string {
 	return list
 }
 
-// SyncOutcome is what came of a request. Rows of one outcome never make room for those of another.
+// SyncOutcome is the result of a request. Rows of one outcome never push out those of another.
 type SyncOutcome uint8
 
 // The outcomes, and how many there are.
@@ -214,7 +214,7 @@ func (r *SyncRow) Common() SyncCommon {
 	return SyncCommon{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.LeftOut}
 }
 
-// Outcome returns what came of the request.
+// Outcome returns the result of the request.
 func (c *SyncCommon) Outcome() SyncOutcome {
 	switch {
 	case c.Status >= 400:
@@ -248,5 +248,5 @@ type SyncCounts struct {
 	LastFailure Time
 	Notified    uint64 // Failures when the owners were last told of them
 	NotifiedAt  Time
-	Dropped     Time // of the newest row that had to make room before its time
+	Dropped     Time // of the newest row that was dropped early, because the log was full
 }

@@ -37,7 +37,7 @@ type WebhookFields struct {
 type WebhookProgress struct {
 	Cursor     EventPosition // of the last event that was taken, or given up
 	Failing    Time          // since when the next one is refused; 0: it is not
-	Told       bool          // the people who can mend it were told
+	Told       bool          // the people who can fix it were told
 	Deliveries []Delivery    // the last ones, oldest first
 	Gone       Time          // since when the webhook is paused because its receiver said that it is gone; 0: it did not
 	Resume     Time          // nothing is sent before: the receiver asked for that

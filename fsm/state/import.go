@@ -74,8 +74,8 @@ func (o *Organization) SCIMPath() string {
 	return ""
 }
 
-// Awaited finds the imported person whom the identity provider means by a folded user name or primary address. The provider speaks for the
-// organization's own addresses only: it does not get the account of a guest.
+// Awaited finds the imported person whom the identity provider means by a folded user name or primary address. The provider is trusted only for the
+// organization's own domains: it does not get the account of a guest.
 func (o *Organization) Awaited(name string, addresses []string) (*directory.User, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false

@@ -2,7 +2,7 @@ package state
 
 import "domicile/fsm/directory"
 
-// RenamePlan tells what calling every user by the primary e-mail address would do: who gets which name, and who cannot
+// RenamePlan is the effect of renaming every user to their primary e-mail address: who gets which name, and who cannot
 // because somebody keeps that name or got it before, in the order of AllUsers. The command RenameUsers does it where
 // nothing collides.
 func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []directory.RenameCollision) {
@@ -26,7 +26,7 @@ func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []di
 	return renames, collisions
 }
 
-// keeper finds who has a name and would keep it, or nil.
+// keeper finds the user who has a name and would keep it, or nil.
 func (o *Organization) keeper(name string) *directory.User {
 	holder, ok := o.UserByName(name)
 	if !ok {

@@ -82,7 +82,7 @@ func (o *Organization) TrimReferences() {
 	}
 }
 
-// forgetReference drops that of a user who is erased. The events of this command still carry it.
+// forgetReference drops the reference id of an erased user. The events of this command still carry it.
 func (o *Organization) forgetReference(user *directory.User) {
 	if references.Count(o) == 0 {
 		return

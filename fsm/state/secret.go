@@ -21,7 +21,7 @@ func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret
 	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
 }
 
-// SecretOwners lists who may have secrets: the region, and each organization, also one that has left a webhook behind.
+// SecretOwners lists the owners of secrets: the region, and each organization, also one that has left a webhook behind.
 func (t *tables) SecretOwners() []directory.OrganizationID {
 	all := []directory.OrganizationID{""}
 	for o := range t.Organizations() {

@@ -94,7 +94,7 @@ func TestField_console12_yesterdayStays(t *testing.T) {
 	}
 }
 
-// A restored node makes room as the others do.
+// A restored node drops the same rows as the others.
 func TestSyncLog_restored(t *testing.T) {
 	p := newProvider(t)
 	for day := range 40 {

@@ -6,7 +6,7 @@
 // A template writes a form as plain HTML: <form method="post"> without an action, fields with the names of the API, and a button or a hidden field "do" that
 // names the act. Hidden fields say what the form is about (an id), the others what it says about that. Package ui does the rest for every form:
 //
-//   - It notes what each field had in it. When the form is sent, the page is made anew and compared: Visit.Form has for a field that the visitor did not touch
+//   - It notes what each field had in it. When the form is sent, the page is rendered again and compared: Visit.Form has for a field that the visitor did not touch
 //     what is there now, and one that somebody else changed, too, is refused with both values. No act looks for that.
 //   - Visit.Untouched names the fields that the visitor left as they were. askWith leaves them out for an operation that takes a patch. For one that takes a
 //     whole thing, start from what is there and lay Visit.touched(v.Form) over it, so that what the form does not show, or cannot show exactly, stays.

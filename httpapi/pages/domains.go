@@ -90,7 +90,7 @@ func ticked(field string, act Act) Act {
 	}
 }
 
-// previewOf tells whom a change would lock out; nil for those who may not know.
+// previewOf returns whom a change would lock out; nil if the visitor may not see that.
 func previewOf(v *Visit, change api.SignInTrial) (*api.SignInPreview, error) {
 	if !api.Do.PreviewSignIn.May(v.Caller) {
 		return nil, nil

@@ -29,7 +29,7 @@ type Step struct {
 	URL   string
 }
 
-// Warning is something that should be mended soon.
+// Warning is something that should be fixed soon.
 type Warning struct {
 	Text  string
 	About string // in the text; empty: nothing is
@@ -167,7 +167,7 @@ func (o *overviewOf) warn(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
-// ownersNeedProvider reports whether nobody who may repair sign-in has a way in besides the identity provider.
+// ownersNeedProvider reports whether everybody who may repair sign-in depends on the identity provider to get in.
 func ownersNeedProvider(v *Visit, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
@@ -182,7 +182,7 @@ func ownersNeedProvider(v *Visit, organization api.Organization) (bool, error) {
 }
 
 // signIns says when somebody last signed in. Something is wrong with a connection when the last person who tried it was refused for a reason that
-// somebody has to mend.
+// somebody has to fix.
 func (o *overviewOf) signIns(v *Visit, connections []shownConnection) error {
 	health := Health{Title: "Sign-ins", URL: v.URL("/sign-ins")}
 	good, err := ask(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})

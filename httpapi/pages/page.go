@@ -22,7 +22,7 @@ type Page struct {
 	Title string // in English, as of the catalogue of texts
 	File  string // of its template, see ui.Console
 	Group string // of the menu that lists it; noMenu: none does
-	For   Right  // who sees it: whoever may run this operation
+	For   Right  // a visitor who may run this operation sees the page
 	Call  Right  // the operation of the API that says the same, where it is another one
 	Show  func(*Visit) (any, error)
 	Acts  map[string]Act // what its buttons do, each by its value of the field "do"
@@ -38,10 +38,10 @@ type Right interface {
 	Address(organization, id string) string
 }
 
-// Act does what a form asks for. It returns a *directory.Error where something has to be mended.
+// Act does what a form asks for. It returns a *directory.Error where something has to be corrected.
 type Act func(*Visit) (Done, error)
 
-// Done is what came of a form.
+// Done is the result of a form.
 type Done struct {
 	Text  string // what to tell, in English, as of the catalogue of texts
 	About []any  // values in it; a Saying is told in the reader's language, too
@@ -158,7 +158,7 @@ func (v *Visit) next(path string, page api.NextPage) string {
 	return v.URL(path) + "?" + query.Encode()
 }
 
-// doer is who did something: somebody by name, who may have a page, or else what the ledger calls them.
+// doer is an actor as pages show it: a person with a name and a link, or else a kind of actor.
 type doer struct{ Name, URL, Kind string }
 
 // actor finds out who did something. Names are asked for once.
@@ -177,7 +177,7 @@ func (v *Visit) actor(actor string, known map[string]doer) doer {
 	return who
 }
 
-// doerOf says of somebody without a name what they are: of a person who is gone there is only the id.
+// doerOf describes an actor without a name. A deleted person has only an id.
 func doerOf(actor string) doer {
 	kind, id, _ := strings.Cut(actor, ":")
 	switch {

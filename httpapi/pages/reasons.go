@@ -87,12 +87,12 @@ func wordsOfReason(reason string) string {
 	return "An error occurred on our side. The operator of the service can look it up by the reference."
 }
 
-// passing reports whether a refusal is over by itself: the person was slow, or mistyped something, and nobody has anything to mend.
+// passing reports whether a refusal needs no fix: the person was slow, or mistyped something.
 func passing(reason string) bool {
 	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, wordsOfReason(reason)) || slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
 }
 
-// Tried is what came of a test of sign-in.
+// Tried is the result of a test of sign-in.
 type Tried struct {
 	Of      string // id of the request or connection
 	Request string // address of its page

@@ -30,7 +30,7 @@ func (r reviewed) MoreTeams() int { return r.AllTeams - len(r.Teams) }
 // seen is how many people a review before spoke of.
 type seen struct{ Gain, Lose string }
 
-// changed is somebody whom something changes for.
+// changed is somebody whose access changes.
 type changed struct {
 	ID, UserName string
 	Gains, Loses []place

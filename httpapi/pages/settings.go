@@ -25,7 +25,7 @@ type Span struct {
 	Chosen  bool
 }
 
-// spansWith lists usual times, and the present one wherever it is none of them.
+// spansWith lists usual times, and the present one if it is not among them.
 func spansWith(present int64, usual ...int64) []Span {
 	if !slices.Contains(usual, present) {
 		usual = append(usual, present)

@@ -107,7 +107,7 @@ type Access struct {
 	Modified *time.Time `json:"updated_at,omitempty" label:"changed"`
 }
 
-// AccessVersions are rules that may be put back, the last first.
+// AccessVersions are earlier rules that can be restored, newest first.
 type AccessVersions struct {
 	Versions []Access `json:"versions"`
 }

@@ -8,7 +8,7 @@ import (
 // Authority is as what somebody uses the API.
 type Authority uint8
 
-// The authorities. The zero value is nobody, who may do nothing.
+// The authorities. The zero value may do nothing.
 const (
 	Person        Authority = iota + 1 // is signed in: what is theirs, and the teams that they administer
 	BreakGlass                         // signed in by a break-glass address: the settings of sign-in only
@@ -26,13 +26,13 @@ func (a Authority) May(least Authority) bool {
 	return a >= least && a != 0
 }
 
-// Need is what an operation wants of its caller: an authority, and of those whose rights are chosen this right, too.
+// Need is what an operation requires of its caller: an authority and, if the caller has a list of rights, this right.
 type Need struct {
 	Least Authority // of those that may; those above it may, too
 	Right string    // "people:read": a subject, and read, set-up or write
 }
 
-// Caller is who asks for something.
+// Caller is the person or key that runs an operation.
 type Caller struct {
 	Actor        string // as the ledger calls it
 	Authority    Authority
@@ -58,8 +58,8 @@ func (c *Caller) ActsIn(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// Has reports whether the caller has a right. Who may write may do all about the subject, and who may set it up may read it. Who may
-// change people may end their sessions.
+// Has reports whether the caller has a right. The right to write includes all others of its subject, the right to set up includes reading,
+// and the right to change people includes ending their sessions.
 func (c *Caller) Has(right string) bool {
 	subject, does, _ := strings.Cut(right, ":")
 	return len(c.Rights) == 0 || slices.Contains(c.Rights, right) || slices.Contains(c.Rights, subject+":write") ||
@@ -67,7 +67,7 @@ func (c *Caller) Has(right string) bool {
 		subject == "sessions" && slices.Contains(c.Rights, "people:write")
 }
 
-// At is who asks for something, and what it is about: what an operation needs besides what is sent.
+// At is the caller of an operation, and its subject: what an operation needs besides what is sent.
 type At struct {
 	Caller
 	Organization string // "" for what is about the whole region

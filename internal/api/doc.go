@@ -1,5 +1,5 @@
 // Package api has the operations of /api/v1, a row for each, see Operations, and its JSON as Go types, one file for each noun. The tags of a
-// field say the rest that there is to know of it; body checks, the OpenAPI document and the command line follow from them, and read them with FieldsOf:
+// field say everything else about it; body checks, the OpenAPI document and the command line follow from them, and read them with FieldsOf:
 //
 //	json   its name; omitempty: an answer may lack it
 //	is     rules: required, length (of a text), items (of a list), min, max, enum, format, default, seconds, readonly, writeonly; text: the kind

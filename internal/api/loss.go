@@ -34,7 +34,7 @@ type Because struct {
 	Values []any  `json:"-"`
 }
 
-// Losses is a page of them, the last first.
+// Losses is a page of them, newest first.
 type Losses struct {
 	Losses []Loss `json:"losses"`
 	NextPage
@@ -97,7 +97,7 @@ type LossRestoration struct {
 	Until  *time.Time `json:"until" doc:"Only what was lost at this time or before."`
 }
 
-// LossRestored is what came of it.
+// LossRestored is the result of restoring a loss.
 type LossRestored struct {
 	Loss
 	LeftOut int `json:"left_out" label:"left out" doc:"How many people got nothing back, because they are deactivated or deleted."`

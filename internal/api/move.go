@@ -94,7 +94,7 @@ type Import struct {
 	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"Another slug, if its own is taken here."`
 }
 
-// Arrival is what came of an import.
+// Arrival is the result of an import.
 type Arrival struct {
 	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"checked: the archive is not final, and the organization would fit."`
 	ID      string     `json:"id"`

@@ -14,7 +14,7 @@ import (
 // tags all else:
 //
 //	call   method and path below /api/v1
-//	may    the least authority that may do it, and the right that a key has to have; without a right it is for whoever is signed in, by their
+//	may    the least authority that may do it, and the right that a key has to have; without a right it is for any signed-in person, by their
 //	       session, and without the tag for everybody
 //	doc    what it does. * stands for whose it is, where each organization and the region have the same: then both are there
 //	more   what else there is to know
@@ -213,7 +213,7 @@ type Method[In, Out any] = func(context.Context, At, In) (Out, error)
 type Bound struct {
 	Row
 	method any // a Method of the operation's types
-	// Run is for those who know no types: read gets a pointer to what is sent, and out is one to what is answered.
+	// Run is for callers that do not know the types: read gets a pointer to what is sent, and out is one to what is answered.
 	Run func(ctx context.Context, at At, read func(in any) error) (out any, err error)
 }
 

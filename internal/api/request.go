@@ -42,7 +42,7 @@ type NewConnectionRequest struct {
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The connection that it changes; a new one when not given. issuer and client_id are required for a new one."`
 }
 
-// ConnectionRequestEdit says anew what a request asks for.
+// ConnectionRequestEdit replaces what a request asks for.
 type ConnectionRequestEdit struct {
 	_ struct{} `doc:"What is not given, or is as in force, stays as it is, whatever it is by the time the request is put in force. The request is a draft again."`
 

@@ -25,7 +25,7 @@ type Next struct {
 
 // Demand is what a request wants of the sign-in for it (OpenID Connect Core §3.1.2.1).
 type Demand struct {
-	Login  bool  // the person is to authenticate anew
+	Login  bool  // the person has to authenticate again
 	Select bool  // the person is to choose an account
 	MaxAge int64 // seconds since the person authenticated; 0: no matter
 }

@@ -31,7 +31,7 @@ type Entrance struct {
 	Hint         string                 // who is expected; empty: anyone
 }
 
-// Question asks who goes on, because the application expects somebody else than who is signed in.
+// Question asks which account to use, because the application expects another person than the one who is signed in.
 type Question struct {
 	Application  string // its name
 	Organization string // name of the one that it asked for, if the session is of another
@@ -41,7 +41,7 @@ type Question struct {
 // readExpected reads login_hint and organization. Errors: KindUnavailable.
 func (s *Service) readExpected(ctx context.Context, values url.Values) (expected, error) {
 	var e expected
-	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint { // a longer one is nobody's
+	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint { // a longer one matches no user
 		e.Hint = hint
 		if address, err := text.Email(hint); err == nil {
 			e.Hint = address

@@ -32,7 +32,7 @@ func Headers() []string {
 	}
 }
 
-// Identity is who is behind a request, in texts that a header can carry: printable ASCII.
+// Identity is the person behind a request, in texts that a header can carry: printable ASCII.
 type Identity struct {
 	User, Email, Name, Organization, Role, Teams, Session, Phone, PhoneVerified string
 }

@@ -30,7 +30,7 @@ func (s *Service) sealRefresh(a *directory.Application, t refreshToken) (seal.Se
 func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
 	var t refreshToken
 	if !a.RefreshTokens {
-		// Not unauthorized_client: invalid_grant is what makes libraries sign in anew.
+		// Not unauthorized_client: invalid_grant is what makes libraries sign in again.
 		return Tokens{}, authserver.Refuse(authserver.CodeInvalidGrant, "this application is not registered for refresh tokens")
 	}
 	if err := openText(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {

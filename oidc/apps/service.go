@@ -108,7 +108,7 @@ func (s *Service) after(d time.Duration) directory.Time {
 	return s.now() + directory.Time(d.Microseconds())
 }
 
-// count counts a request by what came of it; it is deferred with the address of the error.
+// count counts a request by its outcome; it is deferred with the address of the error.
 func (s *Service) count(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }
