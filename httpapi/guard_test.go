@@ -238,6 +238,9 @@ func TestGuard_foreignIDs(t *testing.T) {
 			o.t = t
 			before := o.shown(theirs)
 			path := strings.Replace(theirs.at(r.Path), string(theirs.id), string(mine.id), 1)
+			if r.ID == api.Do.ExplainUserAccess.ID {
+				path += "?of=member"
+			}
 			if got := o.do(ask{method: r.Method, path: path, session: mine.owner, body: bodyFor(r)}); got.status != http.StatusNotFound {
 				t.Errorf("status %d: %s", got.status, got.body)
 			}

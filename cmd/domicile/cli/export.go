@@ -27,6 +27,7 @@ var noFile = map[string]string{
 	api.Do.GetSnapshot.ID:            "users.json and groups.json have what it tells of people",
 	api.Do.ListUserLinks.ID:          "links.json has them",
 	api.Do.ListUserAttributes.ID:     "scim-users.json has them",
+	api.Do.ExplainUserAccess.ID:      "follows from users.json and access.json",
 	api.Do.GetEventSource.ID:         "is about the feed; the region holds nothing of it",
 	api.Do.GetTeam.ID:                inList,
 	api.Do.GetDomain.ID:              inList,

@@ -70,6 +70,9 @@ func TestUserExport(t *testing.T) {
 		if o.Method != http.MethodGet || !strings.HasPrefix(o.Path, api.OrganizationsPath+"/") || !query && !strings.Contains(o.Path, "/:user") || o.Media != "" {
 			continue
 		}
+		if o.ID == api.Do.ExplainUserAccess.ID { // a part of her access
+			continue
+		}
 		if of, ok := asked[pathOf(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok || query && of.Get("user") != ids["ann"] {
 			t.Errorf("%s was not asked about her", o.ID)
 		}
