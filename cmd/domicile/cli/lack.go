@@ -9,10 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
+	"domicile/internal/text"
 )
 
 // explainOne says why somebody has one team or role, or why not.
 func (t *target) explainOne(cmd *cobra.Command, args []string) error {
+	if name, _ := text.Name(args[2]); name == "" {
+		return Usagef("ROLE is empty")
+	}
 	found, err := call(t, cmd, api.Do.ExplainUserAccess, args[:2], url.Values{"of": {args[2]}})
 	if err != nil {
 		return err

@@ -204,6 +204,7 @@ func TestExplain_one(t *testing.T) {
 		}
 	}
 	s.fails(1, `there is no team "Nix", and no such role`, "explain", "acme", "ada", "Nix")
+	s.fails(2, "ROLE is empty", "explain", "acme", "ada", " ")
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
 	s.run("team", "create", "acme", "--name", "IT")
 	s.run("mapping", "apply", "acme", writeFile(t, "mapped.json", `{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
