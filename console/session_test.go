@@ -170,7 +170,7 @@ func TestAudit(t *testing.T) {
 	if len(rows) < 3 || rows[0].Event != "domain.claimed" || rows[0].Actor != owner || rows[0].Subject != "acme.example" {
 		t.Fatalf("rows %+v", rows)
 	}
-	if len(rows) != h.stored(org).AuditCount() || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
+	if len(rows) != len(slices.Collect(h.stored(org).Audit())) || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
 		t.Fatal("not all, or not newest first")
 	}
 	for _, row := range rows {

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -82,7 +83,7 @@ func TestAudit_credentials(t *testing.T) {
 // A ledger of level 1 is as the first release left it.
 func TestAudit_notInLevelOne(t *testing.T) {
 	l := newLedger(t).acme(0)
-	if n := l.organization("acme").AuditCount(); n != 0 {
+	if n := len(slices.Collect(l.organization("acme").Audit())); n != 0 {
 		t.Errorf("%d rows in a ledger of level 1", n)
 	}
 	l.refuse("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: fields(5, true)}, directory.KindInvalid)
@@ -110,8 +111,8 @@ func TestAudit_bounded(t *testing.T) {
 	l.steps("request", directory.ConnectionRequestSubmitted)
 	l.do("acme", &command.EndSessions{All: true, Cause: long})
 	l.do("acme", &command.PutDomain{Name: "more.example", Challenge: "challenge"})
-	if o := l.organization("acme"); o.AuditCount() != directory.MaxAuditRows {
-		t.Errorf("%d rows, want %d", o.AuditCount(), directory.MaxAuditRows)
+	if n := len(slices.Collect(l.organization("acme").Audit())); n != directory.MaxAuditRows {
+		t.Errorf("%d rows, want %d", n, directory.MaxAuditRows)
 	}
 	wide := directory.AuditRow{Actor: long, Subject: long, Detail: long}.Fit()
 	if len(wide.Detail) > directory.MaxAuditDetail || len(wide.Subject) > 320 || len(wide.Actor) > 200 {

@@ -111,7 +111,7 @@ func TestConnection_algorithm(t *testing.T) {
 		{&elsewhere, `"" "" moved`, true, "connection.changed connection client_id", "client_id"},
 	} {
 		delivered(l)
-		rows := l.organization("acme").AuditCount()
+		rows := len(slices.Collect(l.organization("acme").Audit()))
 		if p, ok := step.what.(*command.OpenSession); ok {
 			p.ConnectionVersion = version
 		}
@@ -120,7 +120,7 @@ func TestConnection_algorithm(t *testing.T) {
 			t.Fatalf("step %d: %s, changed %v, want %s", i, got, r.Changed, step.want)
 		}
 		audit := ""
-		if l.organization("acme").AuditCount() > rows {
+		if len(slices.Collect(l.organization("acme").Audit())) > rows {
 			audit = l.audit()[0]
 		}
 		if audit != step.audit {

@@ -47,7 +47,7 @@ func (m *mirror) follow(t *testing.T, v *state.View) {
 				o, ok := v.Organization(row.Organization)
 				id, known := directory.ResourceID(""), false
 				if ok {
-					id, known = o.IDByNumber(row.People[i])
+					id, _, known = o.IDsByNumber(row.People[i])
 				}
 				if ok && !known {
 					t.Fatalf("%s at %+v is about number %d, who is nobody", row.Kind, at, row.People[i])
@@ -128,7 +128,7 @@ func snapshotOfView(v *state.View) *mirror {
 		for group := range o.AllGroups() {
 			m.groups[organization+string(group.ID)] = group.DisplayName
 			for member := range o.MembersOf(group.Number) {
-				id, _ := o.IDByNumber(member)
+				id, _, _ := o.IDsByNumber(member)
 				m.members[organization+string(group.ID)+" "+string(id)] = ""
 			}
 		}

@@ -107,7 +107,7 @@ func (w *world) has() (all []string) {
 	add("organization %+v", o.Record().OrganizationFields)
 	for g := range o.AllGroups() {
 		for member := range o.MembersOf(g.Number) {
-			id, _ := o.IDByNumber(member)
+			id, _, _ := o.IDsByNumber(member)
 			add("%s is in group %s %s", id, g.ID, g.DisplayName)
 		}
 	}

@@ -277,7 +277,7 @@ func TestConnections_bounded(t *testing.T) {
 		o.AppendAudit(&directory.AuditRow{Seq: uint64(2 + i)})
 	}
 	rows := slices.Collect(o.Audit())
-	if len(rows) != directory.MaxAuditRows || o.AuditCount() != len(rows) || rows[len(rows)-1].Seq != 7 {
+	if len(rows) != directory.MaxAuditRows || rows[len(rows)-1].Seq != 7 {
 		t.Errorf("%d audit rows from %d on", len(rows), rows[len(rows)-1].Seq)
 	}
 }

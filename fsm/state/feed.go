@@ -96,13 +96,7 @@ func (s *State) BeginFeed(seq uint64) {
 	}
 }
 
-// IDByNumber finds the id of a user or group, also of one that is gone and that the feed still tells of.
-func (o *Organization) IDByNumber(n directory.Number) (directory.ResourceID, bool) {
-	id, _, ok := o.IDsByNumber(n)
-	return id, ok
-}
-
-// IDsByNumber is IDByNumber with a user's reference id.
+// IDsByNumber finds the id of a user or group, and a user's reference id. It also finds a deleted one that the feed still mentions.
 func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID, reference string, ok bool) {
 	if user, ok := o.UserByNumber(n); ok {
 		return user.ID, o.ReferenceID(directory.OfUser, string(user.ID)), true

@@ -141,9 +141,6 @@ func (c *Client) Permits(ctx context.Context, rawURL string) error {
 	return &Error{Reason: ErrRefusedAddress, Cause: fmt.Errorf("%s: %v", u.Host, addresses)}
 }
 
-// CloseIdle closes connections that nobody uses.
-func (c *Client) CloseIdle() { c.transport.CloseIdleConnections() }
-
 // GetJSON fetches one JSON document of at most maxBytes (0 = the client's
 // limit) into v. Its errors are *Error or *StatusError.
 func (c *Client) GetJSON(ctx context.Context, rawURL string, maxBytes int64, v any) error {

@@ -33,7 +33,7 @@ func open(t *testing.T, cfg Config) *Client {
 	t.Helper()
 	cfg.Last = egresstest.Loopback(t)
 	c := New(cfg)
-	t.Cleanup(c.CloseIdle)
+	t.Cleanup(c.transport.CloseIdleConnections)
 	return c
 }
 

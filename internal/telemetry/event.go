@@ -31,7 +31,6 @@ type Event struct {
 	method       string
 	route        string
 	organization string
-	outcome      Outcome
 	errorKind    string
 	status       int
 	seq          atomic.Uint64
@@ -72,14 +71,6 @@ func (e *Event) SetStatus(status int) {
 	}
 }
 
-// SetOutcome overrides the outcome that would follow from the status, for
-// protocols that answer a refusal with a redirect or a page.
-func (e *Event) SetOutcome(o Outcome) {
-	if e != nil {
-		e.outcome = o
-	}
-}
-
 // SetError records the kind of error: a code from a fixed list, never an error
 // text.
 func (e *Event) SetError(kind string) {
@@ -110,8 +101,6 @@ func (e *Event) Outcome() Outcome {
 	switch {
 	case e == nil:
 		return OutcomeOK
-	case e.outcome != "":
-		return e.outcome
 	case e.status >= 500:
 		return OutcomeFailed
 	case e.status >= 400:

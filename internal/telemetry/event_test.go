@@ -56,7 +56,6 @@ func TestEvent_absent(t *testing.T) {
 	}
 	e.SetOrganization("x")
 	e.SetStatus(500)
-	e.SetOutcome(OutcomeFailed)
 	e.SetError("x")
 	e.SetSeq(1)
 	e.SetForwarded()
@@ -69,20 +68,11 @@ func TestEvent_absent(t *testing.T) {
 }
 
 func TestOutcome(t *testing.T) {
-	tests := []struct {
-		status int
-		set    Outcome
-		want   Outcome
-	}{
-		{200, "", OutcomeOK}, {303, "", OutcomeOK}, {404, "", OutcomeRefused}, {503, "", OutcomeFailed},
-		{303, OutcomeRefused, OutcomeRefused}, {404, OutcomeOK, OutcomeOK},
-	}
-	for _, tt := range tests {
+	for status, want := range map[int]Outcome{200: OutcomeOK, 303: OutcomeOK, 404: OutcomeRefused, 503: OutcomeFailed} {
 		e := NewEvent("GET", "/")
-		e.SetStatus(tt.status)
-		e.SetOutcome(tt.set)
-		if got := e.Outcome(); got != tt.want {
-			t.Errorf("status %d, set %q: %s, want %s", tt.status, tt.set, got, tt.want)
+		e.SetStatus(status)
+		if got := e.Outcome(); got != want {
+			t.Errorf("status %d: %s, want %s", status, got, want)
 		}
 	}
 }

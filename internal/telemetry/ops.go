@@ -64,9 +64,6 @@ func NewOps(cfg OpsConfig) (*Ops, error) {
 	return o, nil
 }
 
-// Addr is the bound address.
-func (o *Ops) Addr() net.Addr { return o.listener.Addr() }
-
 // Serve answers until ctx ends, then lets running requests finish for up to
 // 2 s. It returns nil after an orderly end.
 func (o *Ops) Serve(ctx context.Context) error {

@@ -28,7 +28,7 @@ func startOps(t *testing.T, cfg OpsConfig) string {
 			t.Errorf("serve: %v", err)
 		}
 	})
-	return "http://" + ops.Addr().String()
+	return "http://" + ops.listener.Addr().String()
 }
 
 func ask(t *testing.T, method, url, body string) (int, string) {
@@ -117,7 +117,7 @@ func TestOps_busyPort(t *testing.T) {
 	}
 	ctx, stop := context.WithTimeout(t.Context(), time.Millisecond)
 	defer stop()
-	if _, err := NewOps(OpsConfig{Addr: first.Addr().String()}); err == nil {
+	if _, err := NewOps(OpsConfig{Addr: first.listener.Addr().String()}); err == nil {
 		t.Error("two listeners on one port")
 	}
 	if err := first.Serve(ctx); err != nil {
