@@ -19,8 +19,8 @@ const (
 // idleBound is how often a region may cost what etcd costs.
 var idleBound = bound{most: 2}
 
-// measureIdle adds up the CPU time of both clusters over the same time, in which nothing else runs.
-func measureIdle(ctx context.Context, w io.Writer, p *product, dir string, onlyOurs bool) error {
+// measureIdle adds up the CPU time of all clusters over the same time, in which nothing else runs.
+func measureIdle(ctx context.Context, w io.Writer, all products, dir string, onlyOurs bool) error {
 	theirs := noCPU
 	if !onlyOurs {
 		ports, err := freePorts(6)
@@ -36,17 +36,23 @@ func measureIdle(ctx context.Context, w io.Writer, p *product, dir string, onlyO
 		}
 		theirs = cpuOf(e.pids)
 	}
-	ours := cpuOf(p.pids)
 	time.Sleep(idleRest)
-	began, ourStart, theirStart := time.Now(), ours(), theirs()
-	time.Sleep(idleTime)
-	a, b := perMinute(ours()-ourStart, time.Since(began)), perMinute(theirs()-theirStart, time.Since(began))
-	fmt.Fprintf(w, "%s: three nodes take %.1f CPU seconds a minute", idle, a)
-	if b > 0 {
-		fmt.Fprintf(w, ", three members of etcd %.1f; ratio %.2f, wanted %s", b, a/b, idleBound.verdict(a/b))
+	began, theirStart, starts := time.Now(), theirs(), make([]time.Duration, len(all))
+	for i, p := range all {
+		starts[i] = cpuOf(p.pids)()
 	}
-	_, err := fmt.Fprint(w, "\n\n")
-	return err
+	time.Sleep(idleTime)
+	b := perMinute(theirs()-theirStart, time.Since(began))
+	for i, p := range all {
+		a := perMinute(cpuOf(p.pids)()-starts[i], time.Since(began))
+		p.note(idle, a)
+		fmt.Fprintf(w, "%s%s: three nodes take %.1f CPU seconds a minute", p.label, idle, a)
+		if b > 0 {
+			fmt.Fprintf(w, ", three members of etcd %.1f; ratio %.2f, wanted %s", b, a/b, idleBound.verdict(a/b))
+		}
+		fmt.Fprintln(w)
+	}
+	return nil
 }
 
 func perMinute(spent, during time.Duration) float64 { return spent.Seconds() / during.Minutes() }

@@ -64,30 +64,44 @@ func lists(query func(people int) string) workload {
 	}
 }
 
-// measureLarge prints what a filled region does, row by row.
-func measureLarge(ctx context.Context, w io.Writer, p *product, s settings) error {
+// measureLarge prints what filled regions do, row by row.
+func measureLarge(ctx context.Context, w io.Writer, all products, s settings) error {
 	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeRow) bool { return !s.wants(large + row.name) })
 	if len(rows) == 0 {
 		return nil
 	}
-	fmt.Fprintf(w, "\nRequests about %d users\n", len(p.users))
+	fmt.Fprintf(w, "\nRequests about %d users, medians of %d rounds\n", s.large, largeRounds)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
 	for _, row := range rows {
-		before, err := mallocs(ctx, p)
-		if err != nil {
-			return err
+		for round := range largeRounds {
+			if err := all.inTurn(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
+				return fmt.Errorf("%s: %w", row.name, err)
+			}
 		}
-		got := run(row.start(p, row.clients), largeCell, cpuOf(p.pids))
-		after, err := mallocs(ctx, p)
-		if err := errors.Join(got.err, err); err != nil {
-			return fmt.Errorf("%s: %w", row.name, err)
+		for _, p := range all {
+			got := p.results[at{row.name, row.clients}]
+			middle := median(got, p50) / 1e6
+			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients, median(got, rate), middle, median(got, p99)/1e6,
+				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }), bound{most: row.most}.verdict(middle))
 		}
-		middle := float64(got.p50) / 1e6
-		fmt.Fprintf(t, "%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", row.name, row.clients, got.rate, middle, float64(got.p99)/1e6,
-			float64(got.cpu)/1e3, (after-before)/float64(got.count), bound{most: row.most}.verdict(middle))
 	}
 	return t.Flush()
+}
+
+// measure runs one round of a row.
+func (row largeRow) measure(ctx context.Context, p *product) error {
+	before, err := mallocs(ctx, p)
+	if err != nil {
+		return err
+	}
+	got := run(row.start(p, row.clients), largeCell, cpuOf(p.pids))
+	after, err := mallocs(ctx, p)
+	got.allocations = (after - before) / float64(got.count)
+	where := at{row.name, row.clients}
+	p.results[where] = append(p.results[where], got)
+	p.note(large+row.name, p50(got))
+	return errors.Join(got.err, err)
 }
 
 // puts replaces users by documents that differ each time.
@@ -98,9 +112,8 @@ func (p *product) puts(count int) []client {
 		n := i
 		clients[i] = func() error {
 			n += count
-			at := n % len(p.users)
-			body := bytes.Replace(document(p.nth(at)), []byte("Engineer of Things"), fmt.Appendf(nil, "Engineer %d", n), 1)
-			status, answer, err := c.do(request(http.MethodPut, c.address, p.path("/Users/"+p.users[at]), p.org.Token, body))
+			body := bytes.Replace(document(p.nth(n)), []byte("Engineer of Things"), fmt.Appendf(nil, "Engineer %d", p.unique.Add(1)), 1)
+			status, answer, err := c.do(request(http.MethodPut, c.address, p.path("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
 				err = statusError("put", status, answer)
 			}

@@ -14,11 +14,12 @@ type client func() error
 
 // sample is what one cell of one round measured.
 type sample struct {
-	count    int           // operations that finished
-	rate     float64       // operations per second
-	p50, p99 time.Duration // of one operation
-	cpu      time.Duration // CPU time of the servers per operation, 0 when not known
-	err      error
+	count       int           // operations that finished
+	rate        float64       // operations per second
+	p50, p99    time.Duration // of one operation
+	cpu         time.Duration // CPU time of the servers per operation, 0 when not known
+	allocations float64       // of the servers per operation, 0 when not known
+	err         error
 }
 
 // run lets every client work in a closed loop for d.
@@ -82,7 +83,7 @@ func median[T int64 | float64 | time.Duration](samples []sample, figure func(sam
 }
 
 // ratio is the median over rounds of a's rate by b's rate in the same round.
-func ratio(a, b []sample, figure func(sample) float64) float64 {
+func ratio[T any](a, b []T, figure func(T) float64) float64 {
 	var values []float64
 	for i := range min(len(a), len(b)) {
 		if d := figure(b[i]); d > 0 {

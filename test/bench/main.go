@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 // settings of one run.
 type settings struct {
 	binary   string
+	beside   string
 	rounds   int
 	cell     time.Duration
 	clients  []int
@@ -51,7 +53,8 @@ func dispatch() error {
 	var s settings
 	var counts string
 	flag.StringVar(&s.binary, "binary", "bin/domicile", "the domicile binary")
-	flag.IntVar(&s.rounds, "rounds", 5, "interleaved rounds at 64 clients; other client counts take one round less than half")
+	flag.StringVar(&s.beside, "beside", "", "the binary of another release, to compare each row with; takes twice as long")
+	flag.IntVar(&s.rounds, "rounds", 5, "interleaved rounds at 64 clients; other client counts take half as many")
 	flag.DurationVar(&s.cell, "cell", time.Second, "how long each cell runs")
 	flag.StringVar(&counts, "clients", "1,16,64,256", "client counts")
 	flag.IntVar(&s.people, "people", 20_000, "users in the directory")
@@ -87,12 +90,10 @@ func dispatch() error {
 func usage() {
 	fmt.Fprint(flag.CommandLine.Output(), `bench measures a region of three nodes beside gin, raft and etcd, and says what is wanted of each figure.
 
-Any released binary will do. To compare one with this tree, build its commit, which RELEASES names, and take turns:
+To compare a release with this tree, build its commit, which RELEASES names:
 
-  git worktree add /tmp/old COMMIT && (cd /tmp/old && make build)
-  for turn in 1 2 3; do for tree in /tmp/old ../..; do
-    go run . -binary $tree/bin/domicile -only-product -only "get by id"
-  done; done
+  git worktree add /tmp/old COMMIT && make -C /tmp/old build
+  make bench ARGS="-beside /tmp/old/bin/domicile"
 
 `)
 	flag.PrintDefaults()
@@ -133,34 +134,42 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 	if s.feed {
 		s.people = feedPeople
 	}
-	p, err := startProduct(ctx, s.binary, dir+"/region", s.people)
-	if p != nil {
-		defer func() { _ = p.Close() }()
-	}
+	all, err := startProducts(ctx, s, filepath.Join(dir, "small"), s.people)
+	defer all.close()
 	if err != nil {
 		return err
 	}
 	if s.signIn {
-		return measureSignIn(ctx, p)
+		return all.each(func(p *product) error { return measureSignIn(ctx, p) })
 	}
 	if s.feed {
-		return measureFeed(ctx, os.Stdout, p)
+		return all.each(func(p *product) error { return measureFeed(ctx, os.Stdout, p) })
 	}
+	defer all.compare(os.Stdout)
 	if s.wants(idle) {
-		if err := measureIdle(ctx, os.Stdout, p, dir, s.onlyOurs); err != nil || s.only == idle {
+		if err := measureIdle(ctx, os.Stdout, all, dir, s.onlyOurs); err != nil || s.only == idle {
 			return err
 		}
 	}
-	cells, stopYardsticks, err := makeCells(ctx, s, p, dir)
-	defer stopYardsticks()
-	if err != nil {
-		return err
+	var cells []cell
+	for _, p := range all {
+		own, err := p.cells(ctx)
+		if err != nil {
+			return err
+		}
+		cells = append(cells, own...)
 	}
-	cells = slices.DeleteFunc(cells, func(c cell) bool { return !s.wants(c.name) })
-	results := measure(ctx, s, cells)
-	report(os.Stdout, s, results)
-	for _, node := range p.Nodes {
-		fmt.Printf("resident memory of %s after the rounds: %d MiB\n", node.Name, residentOf(node.PID())>>20)
+	if !s.onlyOurs {
+		yardsticks, stop, err := startYardsticks(ctx, dir)
+		defer stop()
+		if err != nil {
+			return err
+		}
+		cells = append(cells, yardsticks...)
+	}
+	measure(ctx, s, all, cells)
+	for _, p := range all {
+		report(os.Stdout, s, p)
 	}
 	return nil
 }
@@ -168,27 +177,24 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 // cell is one thing that is measured at some number of clients.
 type cell struct {
 	name    string
+	of      *product // nil: a yardstick, which counts for all
 	measure func(clients int, d time.Duration) sample
 }
 
-// makeCells starts the yardsticks and lists all cells in the order of a round.
-func makeCells(ctx context.Context, s settings, p *product, dir string) (cells []cell, stop func(), err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	stop = cancel
+func (p *product) cells(ctx context.Context) ([]cell, error) {
+	cells, err := p.neighbours(ctx)
 	for _, w := range workloads {
-		cells = append(cells, cell{w.name, func(clients int, d time.Duration) sample {
+		cells = append(cells, cell{w.name, p, func(clients int, d time.Duration) sample {
 			return run(w.start(p, clients), d, cpuOf(p.pids))
 		}})
 	}
-	cells = append(cells, cell{loneCreate, func(_ int, d time.Duration) sample { return p.lone(ctx, d) }})
-	beside, err := p.neighbours(ctx)
-	if err != nil {
-		return nil, stop, err
-	}
-	cells = append(cells, beside...)
-	if s.onlyOurs {
-		return cells, stop, nil
-	}
+	return append(cells, cell{loneCreate, p, func(_ int, d time.Duration) sample { return p.lone(ctx, d) }}), err
+}
+
+// startYardsticks starts gin, raft and etcd. Call stop also after an error.
+func startYardsticks(ctx context.Context, dir string) (cells []cell, stop func(), err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop = cancel
 	ports, err := freePorts(13)
 	if err != nil {
 		return nil, stop, err
@@ -206,13 +212,13 @@ func makeCells(ctx context.Context, s settings, p *product, dir string) (cells [
 		return nil, stop, err
 	}
 	stop = func() { e.stop(); cancel() }
-	return append(cells,
-		cell{bareGin, func(n int, d time.Duration) sample {
+	return []cell{
+		{bareGin, nil, func(n int, d time.Duration) sample {
 			return run(ginClients(ports[0], n), d, cpuOf(func() []int { return []int{ginProcess.Process.Pid} }))
 		}},
-		cell{bareRaft, func(n int, d time.Duration) sample { return runRaft(raftNodes, n, d) }},
-		cell{etcdPut, func(n int, d time.Duration) sample { return run(e.puts(ctx, n), d, cpuOf(e.pids)) }},
-	), stop, nil
+		{bareRaft, nil, func(n int, d time.Duration) sample { return runRaft(raftNodes, n, d) }},
+		{etcdPut, nil, func(n int, d time.Duration) sample { return run(e.puts(ctx, n), d, cpuOf(e.pids)) }},
+	}, stop, nil
 }
 
 // lone is one client that creates through the leader.
@@ -241,33 +247,46 @@ func countOf(name string) (count int, fixed bool) {
 	return 0, false
 }
 
-// results are the samples by cell and client count, one per round.
-type results map[string]map[int][]sample
+// results are the samples of each cell at each number of clients, one per round.
+type results map[at][]sample
+
+type at struct {
+	name    string
+	clients int
+}
 
 // measure runs the rounds: in each, every cell at every client count that still takes part.
-func measure(ctx context.Context, s settings, cells []cell) results {
-	all := results{}
-	for _, c := range cells {
-		all[c.name] = map[int][]sample{}
-	}
+func measure(ctx context.Context, s settings, all products, cells []cell) {
 	for round := range s.rounds {
 		for _, n := range s.clients {
-			if n != 64 && round >= max(1, (s.rounds-1)/2) {
+			if n != 64 && round >= max(1, (s.rounds+1)/2) {
 				continue
 			}
-			for _, c := range cells {
-				if ctx.Err() != nil {
-					return all
-				}
-				if only, fixed := countOf(c.name); fixed && n != only {
+			for _, name := range smallRows() {
+				if only, fixed := countOf(name); fixed && n != only || !s.wants(name) || ctx.Err() != nil {
 					continue
 				}
-				all[c.name][n] = append(all[c.name][n], c.measure(n, s.cell))
+				for _, owner := range append(all.inTurn(round), nil) {
+					if i := slices.IndexFunc(cells, func(c cell) bool { return c.name == name && c.of == owner }); i >= 0 {
+						all.keep(owner, at{name, n}, cells[i].measure(n, s.cell))
+					}
+				}
 			}
 			fmt.Fprintf(os.Stderr, "round %d of %d, %d clients done\n", round+1, s.rounds, n)
 		}
 	}
-	return all
+}
+
+// keep files a sample with the product that it is of; that of a yardstick with all.
+func (all products) keep(owner *product, where at, got sample) {
+	for _, p := range all {
+		if owner == nil || owner == p {
+			p.results[where] = append(p.results[where], got)
+		}
+	}
+	if owner != nil && got.err == nil {
+		owner.note(fmt.Sprintf("%s, %d clients", where.name, where.clients), 1/got.rate)
+	}
 }
 
 func freePorts(count int) ([]string, error) {

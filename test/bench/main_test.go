@@ -59,3 +59,19 @@ func TestWorkloads_fewPeople(t *testing.T) {
 		}
 	}
 }
+
+func TestCompare_judgesRowsThatBothHave(t *testing.T) {
+	all := products{{Region: &region.Region{}}, {Region: &region.Region{}}}
+	for round, ours := range []float64{1, 2, 30} { // one disturbed round does not count
+		all[0].note("same", ours)
+		all[1].note("same", float64(round+1))
+	}
+	all[0].note("dearer", 3)
+	all[1].note("dearer", 2)
+	all[0].note("new", 1)
+	var report strings.Builder
+	all.compare(&report)
+	if _, rows, _ := strings.Cut(report.String(), "rounds\n"); rows != "  same    1.00  ≤ 1.1, met\n  dearer  1.50  ≤ 1.1, MISSED\n" {
+		t.Errorf("the report is:\n%s", &report)
+	}
+}

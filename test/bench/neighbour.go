@@ -57,7 +57,7 @@ func (p *product) neighbours(ctx context.Context) ([]cell, error) {
 	}
 	var cells []cell
 	for _, n := range neighbourCells {
-		cells = append(cells, cell{n.name, func(_ int, d time.Duration) sample {
+		cells = append(cells, cell{n.name, p, func(_ int, d time.Duration) sample {
 			if err := p.limit(ctx, n.rate); err != nil {
 				return sample{err: err}
 			}

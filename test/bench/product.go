@@ -29,6 +29,10 @@ type product struct {
 	everybody string // a group of a large directory
 
 	joiners []string // people beside the users, for toggles
+
+	label   string // stands before its lines in the report
+	results results
+	costs   []cost
 }
 
 // startProduct runs the region and fills it with people through all nodes, then makes the two groups.
@@ -37,7 +41,7 @@ func startProduct(ctx context.Context, binary, dir string, people int) (*product
 	if err != nil {
 		return nil, err
 	}
-	p := &product{Region: r}
+	p := &product{Region: r, results: results{}}
 	if p.org, err = r.NewOrganization(ctx, r.Nodes[0], "bench", "", "bench.example"); err != nil {
 		return p, err
 	}

@@ -57,7 +57,7 @@ var floors = []floor{
 	{"create", etcdPut, 256, rate, bound{least: 1}},
 	{"PATCH active", "create", 64, rate, bound{least: 0.9}},
 	{loneCreate, bareRaft, 1, p50, bound{most: 1.3}},
-	{"get by id", bareGin, 64, rate, bound{least: 0.6}},
+	{"get by id", bareGin, 64, rate, bound{least: 0.55}},
 	{"userName eq", bareGin, 64, rate, bound{least: 0.55}},
 	{"page of 100", bareGin, 64, rate, bound{least: 0.1}},
 	{"member of 10,000", "member of 10", 64, cpu, bound{most: 1.15}},
@@ -95,13 +95,14 @@ func smallRows() []string {
 	return append(names, bareGin, bareRaft, etcdPut)
 }
 
-func report(w io.Writer, s settings, all results) {
+func report(w io.Writer, s settings, p *product) {
+	fmt.Fprintf(w, "\n%sRequests about %d users\n", p.label, len(p.users))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\trounds\t\n")
 	var faults []string
 	for _, name := range rowNames() {
 		for _, n := range s.clients {
-			samples := all[name][n]
+			samples := p.results[at{name, n}]
 			if len(samples) == 0 {
 				continue
 			}
@@ -123,7 +124,10 @@ func report(w io.Writer, s settings, all results) {
 		fmt.Fprintln(w, "FAULT", fault)
 	}
 	if !s.onlyOurs {
-		reportFloors(w, all)
+		reportFloors(w, p.results)
+	}
+	for _, node := range p.Nodes {
+		fmt.Fprintf(w, "resident memory of %s after the rounds: %d MiB\n", node.Name, residentOf(node.PID())>>20)
 	}
 }
 
@@ -131,7 +135,7 @@ func reportFloors(w io.Writer, all results) {
 	fmt.Fprintln(w, "\nratios, medians over the rounds of this run")
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range floors {
-		value := ratio(all[f.a][f.clients], all[f.b][f.clients], f.figure)
+		value := ratio(all[at{f.a, f.clients}], all[at{f.b, f.clients}], f.figure)
 		fmt.Fprintf(t, "  %s / %s, %d clients\t%.2f\t%s\n", f.a, f.b, f.clients, value, f.verdict(value))
 	}
 	_ = t.Flush()

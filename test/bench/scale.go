@@ -28,8 +28,9 @@ const (
 )
 
 const (
-	largeCell     = 2 * time.Second // for each operation
-	cachedEntries = 200             // more than a node keeps in memory
+	largeCell     = time.Second // for each operation and round
+	largeRounds   = 3
+	cachedEntries = 200 // more than a node keeps in memory
 )
 
 func largeNames() []string {
@@ -40,15 +41,45 @@ func largeNames() []string {
 	return append(names, large+largeWalk, large+largeRestart, large+largeMove)
 }
 
-// measureScale fills a fresh region, weighs it, asks what is asked of large directories, restarts it and moves it.
+// measureScale fills fresh regions, weighs them, asks what is asked of large directories, restarts them and moves one.
 func measureScale(ctx context.Context, w io.Writer, s settings, dir string) error {
-	p, err := startProduct(ctx, s.binary, filepath.Join(dir, "scale"), 100)
-	if p != nil {
-		defer func() { _ = p.Close() }()
-	}
+	all, err := startProducts(ctx, s, filepath.Join(dir, "scale"), 100)
+	defer all.close()
 	if err != nil {
 		return err
 	}
+	defer all.compare(w)
+	if err := all.each(func(p *product) error { return grow(ctx, w, p, s) }); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(largeNames(), func(name string) bool {
+		return s.wants(name) && name != large+largeMemory && name != large+largeRestart
+	}) {
+		if err := all.each(func(p *product) error { return groupEverybody(ctx, w, p) }); err != nil {
+			return err
+		}
+		if err := measureLarge(ctx, w, all, s); err != nil {
+			return err
+		}
+	}
+	if s.wants(large + largeWalk) {
+		if err := all.each(func(p *product) error { return measureWalk(w, p) }); err != nil {
+			return err
+		}
+	}
+	if s.wants(large + largeRestart) {
+		if err := measureRestarts(ctx, w, all, s); err != nil {
+			return err
+		}
+	}
+	if s.wants(large + largeMove) {
+		return measureMove(ctx, w, all[0], filepath.Join(dir, "destination"))
+	}
+	return nil
+}
+
+// grow fills a region, and weighs it.
+func grow(ctx context.Context, w io.Writer, p *product, s settings) error {
 	before, err := heaps(ctx, p.Region)
 	if err != nil {
 		return err
@@ -59,54 +90,42 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 		return err
 	}
 	p.users = append(p.users, more...)
-	fmt.Fprintf(w, "\n%d users of 1 KB, created at %.0f/s\n", s.large, float64(len(more))/time.Since(began).Seconds())
-	if s.wants(large + largeMemory) {
-		if err := errors.Join(weigh(ctx, w, p, before, len(more)), measureFiles(ctx, w, p)); err != nil {
-			return err
-		}
+	fmt.Fprintf(w, "\n%s%d users of 1 KB, created at %.0f/s\n", p.label, s.large, float64(len(more))/time.Since(began).Seconds())
+	if !s.wants(large + largeMemory) {
+		return nil
 	}
-	if slices.ContainsFunc(largeNames(), func(name string) bool {
-		return s.wants(name) && name != large+largeMemory && name != large+largeRestart
-	}) {
-		if err := groupEverybody(ctx, w, p); err != nil {
-			return err
-		}
-		if err := measureLarge(ctx, w, p, s); err != nil {
-			return err
-		}
-	}
-	if s.wants(large + largeWalk) {
-		began := time.Now()
-		users, pages, err := p.walk()
-		if err != nil {
-			return fmt.Errorf("cursor walk: %w", err)
-		}
-		fmt.Fprintf(w, "%s: %d users on %d pages of 1,000 in %s\n", largeWalk, users, pages, time.Since(began).Round(time.Millisecond))
-	}
-	if s.wants(large + largeRestart) {
-		if err := measureRestart(ctx, w, p, s); err != nil {
-			return err
-		}
-	}
-	if s.wants(large + largeMove) {
-		return measureMove(ctx, w, p, filepath.Join(dir, "destination"))
-	}
-	return nil
+	return errors.Join(weigh(ctx, w, p, before, len(more)), measureFiles(ctx, w, p))
 }
 
-// measureRestart kills every node and waits for the first acknowledged write.
-func measureRestart(ctx context.Context, w io.Writer, p *product, s settings) error {
-	if err := p.Close(); err != nil {
-		return err
-	}
-	alone, err := startAlone(ctx, p.Nodes[0])
+func measureWalk(w io.Writer, p *product) error {
+	began := time.Now()
+	users, pages, err := p.walk()
 	if err != nil {
-		return err
+		return fmt.Errorf("cursor walk: %w", err)
 	}
-	fmt.Fprintf(w, "a killed node, alone on the machine: has its data again after %.2f s\n", alone.Seconds())
-	took, err := restart(ctx, p)
-	fmt.Fprintf(w, "all nodes killed and restarted: first acknowledged write after %.2f s, wanted %s\n", took.Seconds(), restartBound(s.large).verdict(took.Seconds()))
+	took := time.Since(began)
+	p.note(large+largeWalk, took.Seconds()/float64(pages))
+	_, err = fmt.Fprintf(w, "%s%s: %d users on %d pages of 1,000 in %s\n", p.label, largeWalk, users, pages, took.Round(time.Millisecond))
 	return err
+}
+
+// measureRestarts kills every node and waits for the first acknowledged write. The first region is measured last, and keeps running.
+func measureRestarts(ctx context.Context, w io.Writer, all products, s settings) error {
+	for _, p := range slices.Backward(all) {
+		all.close()
+		alone, err := startAlone(ctx, p.Nodes[0])
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(w, "%sa killed node, alone on the machine: has its data again after %.2f s\n", p.label, alone.Seconds())
+		took, err := restart(ctx, p)
+		if err != nil {
+			return err
+		}
+		p.note(large+largeRestart, took.Seconds())
+		fmt.Fprintf(w, "%sall nodes killed and restarted: first acknowledged write after %.2f s, wanted %s\n", p.label, took.Seconds(), restartBound(s.large).verdict(took.Seconds()))
+	}
+	return nil
 }
 
 // restartBound is in seconds: they grow with the directory.
@@ -137,6 +156,7 @@ func weigh(ctx context.Context, w io.Writer, p *product, before []float64, peopl
 		heap = max(heap, (after[i]-before[i])/float64(people))
 		resident = max(resident, residentOf(node.PID()))
 	}
+	p.note(large+largeMemory, heap)
 	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap a user, wanted %s; %d MiB resident at most\n", heap, bound{most: 1300}.verdict(heap), resident>>20)
 	return err
 }
@@ -160,8 +180,10 @@ func groupEverybody(ctx context.Context, w io.Writer, p *product) (err error) {
 	if err := errors.Join(err, alone.err, beside.err); err != nil {
 		return fmt.Errorf("%s: %w", largeGroup, err)
 	}
-	fmt.Fprintf(w, "%s, of %d: created in %.2f s, wanted %s\n", largeGroup, len(p.users), took.Seconds(), bound{most: 1}.verdict(took.Seconds()))
+	fmt.Fprintf(w, "%s%s, of %d: created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), took.Seconds(), bound{most: 1}.verdict(took.Seconds()))
 	worst := float64(beside.worst) / 1e6
+	p.note(large+largeGroup, took.Seconds())
+	p.note(large+largeGroup+", wait of others", worst)
 	_, err = fmt.Fprintf(w, "the longest wait of others meanwhile: %.0f ms, wanted %s; %.0f ms before\n", worst, bound{most: 50}.verdict(worst), float64(alone.worst)/1e6)
 	return err
 }

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"text/tabwriter"
+)
+
+// products are the regions of one run: that of -binary, then that of -beside, if there is one. They take turns at each row, because the
+// machine's speed changes from one minute to the next.
+type products []*product
+
+// startProducts returns what it has started, also with an error.
+func startProducts(ctx context.Context, s settings, dir string, people int) (all products, err error) {
+	for i, binary := range slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" }) {
+		p, err := startProduct(ctx, binary, filepath.Join(dir, strconv.Itoa(i)), people)
+		if p != nil {
+			p.label = []string{"", "beside: "}[i]
+			all = append(all, p)
+		}
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+func (all products) close() {
+	for _, p := range all {
+		_ = p.Close()
+	}
+}
+
+// each stops at the first error.
+func (all products) each(measure func(*product) error) error {
+	for _, p := range all {
+		if err := measure(p); err != nil {
+			return fmt.Errorf("%s%w", p.label, err)
+		}
+	}
+	return nil
+}
+
+// inTurn lets another one go first in each round: the second one meets the garbage and the snapshots of the first.
+func (all products) inTurn(round int) products {
+	first := round % len(all)
+	return slices.Concat(all[first:], all[:first])
+}
+
+// cost is the time or memory that a region needed for a row, in each round.
+type cost struct {
+	row    string
+	rounds []float64
+}
+
+func (p *product) note(row string, value float64) {
+	i := slices.IndexFunc(p.costs, func(c cost) bool { return c.row == row })
+	if i < 0 {
+		i, p.costs = len(p.costs), append(p.costs, cost{row: row})
+	}
+	p.costs[i].rounds = append(p.costs[i].rounds, value)
+}
+
+// besideBound allows a row to be dearer by a tenth.
+var besideBound = bound{most: 1.1}
+
+// compare prints, for each row that both have, the cost of the first region by that of the second.
+func (all products) compare(w io.Writer) {
+	if len(all) < 2 {
+		return
+	}
+	fmt.Fprintf(w, "\ntime or memory of %s by that of %s, medians over the rounds\n", all[0].Binary, all[1].Binary)
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, ours := range all[0].costs {
+		for _, theirs := range all[1].costs {
+			if ours.row == theirs.row {
+				value := ratio(ours.rounds, theirs.rounds, func(cost float64) float64 { return cost })
+				fmt.Fprintf(t, "  %s\t%.2f\t%s\n", ours.row, value, besideBound.verdict(value))
+			}
+		}
+	}
+	_ = t.Flush()
+}
