@@ -124,6 +124,9 @@ func (m *membership) wayBack() string {
 // noteJoined takes the mark away once this node is a member. It is called before the node says that it is ready, so that one which is
 // removed right afterwards does not join again.
 func (m *membership) noteJoined() {
+	if !m.joining.Load() {
+		return
+	}
 	if _, member := m.entry(); !member || !m.joining.CompareAndSwap(true, false) {
 		return
 	}

@@ -35,6 +35,9 @@ func (tx *applying) yielding(o *state.Organization, p *command.CreateUser) ([]*d
 
 // invitedAs collects the people with an open invitation who have a folded user name or one of the addresses as theirs, each once.
 func invitedAs(o *state.Organization, name string, addresses []string) []*directory.User {
+	if state.Invitations.Count(o) == 0 {
+		return nil
+	}
 	names := append([]string{name}, addresses...)
 	slices.Sort(names)
 	return slices.Collect(o.Invited(slices.Compact(names)...))

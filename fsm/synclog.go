@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"strings"
-
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -30,12 +28,11 @@ func (s subject) bare() subject {
 	return s
 }
 
-// logNote writes the row of a command that was applied. Its document shares memory with the command; the other texts must
-// not, because they stay when the document goes.
+// logNote writes the row of a command that was applied. Its document shares memory with the command; the log copies the other
+// texts, which stay when the document goes.
 func (tx *applying) logNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
-		Actor: tx.actor, Resource: tx.subject.resource, ID: directory.ResourceID(strings.Clone(string(tx.subject.id))),
-		Name: strings.Clone(tx.subject.name), Changed: changed, SyncNote: *note,
+		Actor: tx.actor, Resource: tx.subject.resource, ID: tx.subject.id, Name: tx.subject.name, Changed: changed, SyncNote: *note,
 	}.Fit()
 	row.Document = tx.subject.document
 	tx.log(row)

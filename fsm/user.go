@@ -83,8 +83,10 @@ func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (c
 	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := userNameFree(o, &p.UserFields, p.ID); refusal != nil {
-		return command.Result{}, refusal
+	if p.UserNameKey != old.UserNameKey {
+		if refusal := userNameFree(o, &p.UserFields, p.ID); refusal != nil {
+			return command.Result{}, refusal
+		}
 	}
 	adopted := p.Adopt && old.Source != directory.SourceRoot && tx.convert(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
 	if adopted {

@@ -1,9 +1,7 @@
 package scim
 
 import (
-	"encoding/json"
 	"net/url"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -35,7 +33,7 @@ func changes(rt *schema.ResourceType, current record, next schema.Object) ([]str
 func differing(prefix string, a, b schema.Object, counts func(name string) bool) []string {
 	var names []string
 	for name, v := range a {
-		if !same(v, b[name]) && counts(name) {
+		if !schema.Equal(v, b[name]) && counts(name) {
 			names = append(names, prefix+name)
 		}
 	}
@@ -46,14 +44,6 @@ func differing(prefix string, a, b schema.Object, counts func(name string) bool)
 	}
 	slices.SortFunc(names, strings.Compare)
 	return names
-}
-
-func same(a, b any) bool {
-	switch a.(type) {
-	case string, bool, json.Number:
-		return a == b
-	}
-	return reflect.DeepEqual(a, b)
 }
 
 // asked is a question as the sync log keeps it: one name=value a line, without escapes.

@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/scim/filter"
 	"domicile/scim/patch"
+	"domicile/scim/schema"
 )
 
 // Patch answers PATCH on one resource (RFC 7644 §3.5.2). The document is checked before the resource is looked up.
@@ -79,7 +80,7 @@ func (r *request) patchGroup(ctx context.Context, v *view, current record, chang
 		update.ExpectVersion = current.version
 	}
 	r.note.Changes = nil
-	if change.AttributesChanged {
+	if !schema.Equal(current.decoded, change.Attributes) {
 		fields, err := v.types.groupFields(change.Attributes)
 		if err != nil {
 			return Response{}, err

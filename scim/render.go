@@ -71,6 +71,9 @@ func (s *shown) append(out []byte, v *view, r *record) ([]byte, error) {
 	return append(out, schema.Marshal(v.types.of[r.kind], s.projection[r.kind].Apply(o))...), nil
 }
 
+// usualLink is about how long an element of members is, without the base of its URL.
+const usualLink = 160
+
 // splice writes, ids needing no escape (directory.ValidateSCIMID), {"id":…,"meta":…,"groups":…, and then the stored document after its brace.
 func (v *view) splice(out []byte, r *record, members bool) []byte {
 	id := v.idOf(r)
@@ -97,6 +100,7 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 	case r.kind == Users:
 		out = v.spliceGroups(out, r)
 	case members:
+		out = slices.Grow(out, len(r.links)*(len(v.base)+usualLink))
 		out = append(out, `"members":[`...)
 		out = v.appendLinks(out, v.members(r), "")
 		out = append(out, `],`...)
@@ -186,7 +190,9 @@ func (v *view) appendLocation(out []byte, r *record, id string) []byte {
 	return append(out, id...)
 }
 
-func (v *view) location(r *record) string { return string(v.appendLocation(nil, r, v.idOf(r))) }
+func (v *view) location(r *record) string {
+	return string(v.appendLocation(make([]byte, 0, 256), r, v.idOf(r)))
+}
 
 // maxIndirect bounds the groups that are looked at for indirect memberships.
 const maxIndirect = 1000

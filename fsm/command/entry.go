@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"strings"
+	"unsafe"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
@@ -60,7 +61,7 @@ func DecodeEntry(data []byte) (DecodedEntry, error) {
 	if len(data) == 0 || data[0] != entryFormat {
 		return DecodedEntry{}, fmt.Errorf("%w: entry format is not %d", wire.ErrMalformed, entryFormat)
 	}
-	r := wire.NewReader(string(data[1:]))
+	r := wire.NewReader(unsafe.String(unsafe.SliceData(data), len(data))[1:]) // no text of it is kept
 	e := DecodedEntry{Region: strings.Clone(r.Text()), Cluster: strings.Clone(r.Text()), At: directory.Time(r.Int())}
 	n := r.Count()
 	e.Commands = make([]Command, 0, n)

@@ -28,6 +28,9 @@ func lessGrant(a, b *directory.Grant) bool { return directory.CompareGrants(a, b
 
 // GrantsOf iterates over what a person was given by hand.
 func (o *Organization) GrantsOf(user directory.Number) iter.Seq[*directory.Grant] {
+	if grants.Count(o) == 0 { // as in most organizations, and each write to a person asks
+		return func(func(*directory.Grant) bool) {}
+	}
 	return tree.While(grants.from(o, &directory.Grant{User: user}), func(g *directory.Grant) bool { return g.User == user })
 }
 

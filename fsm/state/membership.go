@@ -71,7 +71,9 @@ func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory
 				return
 			}
 		}
-		o.restoredOf(member, yield)
+		if o.losses.restored.Len() > 0 {
+			o.restoredOf(member, yield)
+		}
 	}
 }
 

@@ -25,7 +25,7 @@ type Head struct {
 }
 
 // idRow carries a hash of the id beside the record, so that a search touches hardly any record. The tree's order means
-// nothing but to the search. A row without a record comes before all rows with its hash.
+// nothing but to the search. A row without a record is equal to all rows with its hash.
 type idRow[T any] struct {
 	hash   uint64
 	record *T
@@ -47,7 +47,7 @@ func NewRecords[T any](headOf func(*T) Head) Records[T] {
 			case a.hash != b.hash:
 				return a.hash < b.hash
 			case a.record == nil || b.record == nil:
-				return a.record == nil && b.record != nil
+				return false
 			}
 			return headOf(a.record).ID < headOf(b.record).ID
 		}),
@@ -57,13 +57,13 @@ func NewRecords[T any](headOf func(*T) Head) Records[T] {
 	}
 }
 
-// hashOf is FNV-1a; ids are ours, so nobody can choose them to collide.
+// hashOf is FNV-1a; ids are ours, so nobody can choose them to collide. Hashes are odd, so that a search can begin just before one.
 func hashOf(id directory.ResourceID) uint64 {
 	hash := uint64(14695981039346656037)
 	for i := range len(id) {
 		hash = (hash ^ uint64(id[i])) * 1099511628211
 	}
-	return hash
+	return hash | 1
 }
 
 // Set adds a record, or replaces the one with its id; the two have the same number.
@@ -108,16 +108,18 @@ func (r *Records[T]) Len() int { return r.ids.Len() }
 
 // ByID finds a record by its id.
 func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
-	pivot := idRow[T]{hash: hashOf(id)}
-	row, ok := r.ids.First(pivot)
-	if !ok || row.hash != pivot.hash {
-		return nil, false
+	row, ok := r.ids.Get(idRow[T]{hash: hashOf(id)})
+	if ok && r.head(row.record).ID != id {
+		return r.colliding(id)
 	}
-	if r.head(row.record).ID == id {
-		return row.record, true
-	}
-	for row := range r.ids.From(pivot) { // ids of one hash
-		if row.hash != pivot.hash {
+	return row.record, ok
+}
+
+// colliding finds a record whose id has the same hash as another one.
+func (r *Records[T]) colliding(id directory.ResourceID) (*T, bool) {
+	hash := hashOf(id)
+	for row := range r.ids.From(idRow[T]{hash: hash - 1}) {
+		if row.hash != hash {
 			break
 		}
 		if r.head(row.record).ID == id {

@@ -54,3 +54,17 @@ func TestRecords_Among(t *testing.T) {
 		}
 	}
 }
+
+func TestRecords_ByID_amongEqualHashes(t *testing.T) {
+	users := NewRecords(func(u *directory.User) Head { return Head{ID: u.ID} })
+	for i := range 200 { // more than one node holds
+		users.ids.Set(idRow[directory.User]{hashOf("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
+	}
+	if user, ok := users.ByID("ada"); ok {
+		t.Errorf("found %s", user.ID)
+	}
+	users.Set(&directory.User{ID: "ada"}, nil)
+	if user, ok := users.ByID("ada"); !ok || user.ID != "ada" {
+		t.Errorf("found %v", user)
+	}
+}

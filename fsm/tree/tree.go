@@ -64,6 +64,7 @@ func (t *Of[T]) own() nodes[T] {
 type nodes[T any] interface {
 	Len() int
 	Get(key T) (T, bool)
+	GetAt(index int) (T, bool)
 	Set(item T) (T, bool)
 	Delete(key T) (T, bool)
 	Min() (T, bool)
@@ -82,16 +83,26 @@ type nodes[T any] interface {
 	Last(pivot T) (T, bool)     // that item
 }
 
-type btreeOf[T any] struct{ *btree.BTreeG[T] }
+// btreeOf remembers where it last set and deleted: logs grow at one end and shrink at the other, and members come in order.
+type btreeOf[T any] struct {
+	*btree.BTreeG[T]
+	set, deleted btree.PathHint
+}
+
+// degree is half the items of a node at most. The first write after a publication copies a node on each level, so smaller ones
+// are cheaper to write, and larger ones to search.
+const degree = 16
 
 // New makes an empty tree in the order of less.
 func New[T any](less func(a, b T) bool) Of[T] {
-	return Of[T]{nodes: btreeOf[T]{btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}}
+	return Of[T]{nodes: &btreeOf[T]{BTreeG: btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})}}
 }
 
-func (t btreeOf[T]) copy() nodes[T] { return btreeOf[T]{t.Copy()} }
+func (t *btreeOf[T]) copy() nodes[T]         { return &btreeOf[T]{t.Copy(), t.set, t.deleted} }
+func (t *btreeOf[T]) Set(item T) (T, bool)   { return t.SetHint(item, &t.set) }
+func (t *btreeOf[T]) Delete(key T) (T, bool) { return t.DeleteHint(key, &t.deleted) }
 
-func (t btreeOf[T]) First(pivot T) (found T, ok bool) {
+func (t *btreeOf[T]) First(pivot T) (found T, ok bool) {
 	t.Ascend(pivot, func(item T) bool {
 		found, ok = item, true
 		return false
@@ -99,11 +110,11 @@ func (t btreeOf[T]) First(pivot T) (found T, ok bool) {
 	return found, ok
 }
 
-func (t btreeOf[T]) Before(pivot T) iter.Seq[T] {
+func (t *btreeOf[T]) Before(pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) { t.Descend(pivot, yield) }
 }
 
-func (t btreeOf[T]) Last(pivot T) (found T, ok bool) {
+func (t *btreeOf[T]) Last(pivot T) (found T, ok bool) {
 	t.Descend(pivot, func(item T) bool {
 		found, ok = item, true
 		return false
@@ -111,19 +122,19 @@ func (t btreeOf[T]) Last(pivot T) (found T, ok bool) {
 	return found, ok
 }
 
-func (t btreeOf[T]) From(pivot T) iter.Seq[T] {
+func (t *btreeOf[T]) From(pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) { t.Ascend(pivot, yield) }
 }
 
-func (t btreeOf[T]) All() iter.Seq[T] {
+func (t *btreeOf[T]) All() iter.Seq[T] {
 	return func(yield func(T) bool) { t.Scan(yield) }
 }
 
-func (t btreeOf[T]) Backwards() iter.Seq[T] {
+func (t *btreeOf[T]) Backwards() iter.Seq[T] {
 	return func(yield func(T) bool) { t.Reverse(yield) }
 }
 
-func (t btreeOf[T]) At(index int) iter.Seq[T] {
+func (t *btreeOf[T]) At(index int) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if first, ok := t.GetAt(index); ok {
 			t.Ascend(first, yield)

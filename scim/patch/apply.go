@@ -1,7 +1,6 @@
 package patch
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -12,10 +11,7 @@ import (
 type Change struct {
 	// Attributes is the whole new document, without members.
 	Attributes schema.Object
-	// AttributesChanged is false when the stored bytes stay the same; then
-	// nothing needs to be written for them and the version stays.
-	AttributesChanged bool
-	Members           MembersChange
+	Members    MembersChange
 	// Quirks is what was tolerated.
 	Quirks []schema.QuirkUse
 }
@@ -58,12 +54,7 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 		return nil, err
 	}
 	e.o["schemas"] = schema.InUse(doc.rt, e.o)
-	return &Change{
-		Attributes:        e.o,
-		AttributesChanged: !bytes.Equal(schema.Encode(doc.rt, current), schema.Encode(doc.rt, e.o)),
-		Members:           members.change(),
-		Quirks:            e.Quirks,
-	}, nil
+	return &Change{Attributes: e.o, Members: members.change(), Quirks: e.Quirks}, nil
 }
 
 // editor changes one document in place.
@@ -215,7 +206,7 @@ func merge(old, fresh schema.Object) schema.Object {
 	for k, v := range old {
 		merged[k] = v
 	}
-	if v, given := fresh["value"]; given && !equal(v, old["value"]) {
+	if v, given := fresh["value"]; given && !schema.Equal(v, old["value"]) {
 		delete(merged, "$ref")
 	} else if ref, _ := fresh["$ref"].(string); !given && ref != "" && !strings.HasSuffix(ref, schema.String(old, "value")) {
 		delete(merged, "value")

@@ -184,8 +184,8 @@ func TestApply(t *testing.T) {
 			if string(schema.Encode(rt, current)) != before {
 				t.Error("the current document was changed")
 			}
-			if changed := attributes(rt, change.Attributes) != attributes(rt, current); changed != change.AttributesChanged {
-				t.Errorf("AttributesChanged = %v", change.AttributesChanged)
+			if changed := attributes(rt, change.Attributes) != attributes(rt, current); changed == schema.Equal(current, change.Attributes) {
+				t.Errorf("the stored bytes changed: %v, but Equal says otherwise", changed)
 			}
 			if change.Members.Mode != None {
 				t.Error("a user has no members")
@@ -377,7 +377,7 @@ func TestImmutable(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	same := `{"op":"replace","path":"urn:example:badge:number","value":7}`
-	if change, err = Compile(rt, document(same), change.Attributes, schema.Interop()); err != nil || change.AttributesChanged {
+	if again, err := Compile(rt, document(same), change.Attributes, schema.Interop()); err != nil || !schema.Equal(again.Attributes, change.Attributes) {
 		t.Errorf("the same value: %v", err)
 	}
 	for _, operation := range []string{strings.Replace(same, "7", "8", 1), `{"op":"remove","path":"urn:example:badge:number"}`} {

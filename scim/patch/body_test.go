@@ -35,7 +35,7 @@ func TestRead(t *testing.T) {
 			if got := attributes(c.rt, o); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
-			if !equal(v, before) {
+			if !schema.Equal(v, before) {
 				t.Errorf("the body was changed: %v", v)
 			}
 			if members := schema.Members(o); name == "members" && (len(members) != 2 || members[1].ID != "b") {

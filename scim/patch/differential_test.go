@@ -59,7 +59,7 @@ func differ(t *testing.T, seed uint64) {
 		if expected := copyOf(t, model); !reflect.DeepEqual(got, expected) {
 			t.Fatalf("seed %d: %v\non   %v\ngot  %v\nwant %v", seed, operations, before, got, expected)
 		}
-		if changed := !reflect.DeepEqual(before, copyOf(t, model)); changed && !change.AttributesChanged {
+		if changed := !reflect.DeepEqual(before, copyOf(t, model)); changed && schema.Equal(o, change.Attributes) {
 			t.Fatalf("seed %d: %v on %v: the change was not noticed", seed, operations, before)
 		}
 		if o, err = schema.Decode(rt, stored); err != nil {

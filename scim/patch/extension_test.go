@@ -69,8 +69,8 @@ func TestExtensions(t *testing.T) {
 			if got := attributes(rt, change.Attributes); got != "{"+head+test.want+"}" {
 				t.Errorf("%s, %s\ngot  %s\nwant {%s%s}", rt.Name, test.name, got, head, test.want)
 			}
-			if change.AttributesChanged != (test.want != before) || change.Members.Mode != None {
-				t.Errorf("%s, %s: changed %v", rt.Name, test.name, change.AttributesChanged)
+			if same := schema.Equal(current, change.Attributes); same != (test.want == before) || change.Members.Mode != None {
+				t.Errorf("%s, %s: the same document: %v", rt.Name, test.name, same)
 			}
 		}
 	}

@@ -82,8 +82,8 @@ func applied(t *testing.T, rt *schema.ResourceType, body []byte, current schema.
 		return
 	}
 	stored := string(schema.Encode(rt, change.Attributes))
-	if change.AttributesChanged != (stored != before) {
-		t.Fatalf("changed is %v, from %s to %s", change.AttributesChanged, before, stored)
+	if same := schema.Equal(current, change.Attributes); same != (stored == before) {
+		t.Fatalf("Equal is %v, from %s to %s", same, before, stored)
 	}
 	o, err := schema.Decode(rt, []byte(stored))
 	if err != nil {

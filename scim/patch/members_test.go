@@ -119,7 +119,7 @@ func TestMembers_model(t *testing.T) {
 		if got, want := perform(before, change.Members), sorted(model); !slices.Equal(got, want) {
 			t.Fatalf("round %d: %v on %v: got %v by %s, want %v", round, operations, before, got, show(change.Members), want)
 		}
-		if change.AttributesChanged {
+		if !schema.Equal(current, change.Attributes) {
 			t.Fatal("members changed the document")
 		}
 	}

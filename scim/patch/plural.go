@@ -2,14 +2,11 @@ package patch
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 
 	"domicile/scim/filter"
 	"domicile/scim/schema"
 )
-
-func equal(a, b any) bool { return reflect.DeepEqual(a, b) }
 
 // values is a multi-valued attribute while a step works on it. chosen holds the
 // indexes of the elements that the step made or changed: a primary value among

@@ -140,7 +140,20 @@ func (a *Attribute) Stored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }
 
+// spelled finds an attribute by the spelling of its schema, which nearly all clients use.
+func spelled(list []Attribute, name string) *Attribute {
+	for i := range list {
+		if list[i].Name == name {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
 func find(list []Attribute, name string) *Attribute {
+	if a := spelled(list, name); a != nil {
+		return a
+	}
 	for i := range list {
 		if list[i].Is(name) {
 			return &list[i]

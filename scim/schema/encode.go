@@ -54,7 +54,7 @@ type writer struct {
 }
 
 func (w *writer) resource(rt *ResourceType, o Object) []byte {
-	w.out = make([]byte, 0, 512)
+	w.out = make([]byte, 0, 1280) // room for most people
 	urns, ok := o["schemas"].([]any)
 	if !ok || w.storedOnly {
 		urns = InUse(rt, o)

@@ -1,6 +1,10 @@
 package schema
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Object is a resource, or a complex value, in canonical names. Its values are
 // string, bool, json.Number, []any and Object. An absent attribute has no key:
@@ -30,6 +34,19 @@ func cloneValue(v any) any {
 		return list
 	}
 	return v
+}
+
+// Equal reports whether two values of Objects are the same.
+func Equal(a, b any) bool {
+	switch a := a.(type) {
+	case Object:
+		b, ok := b.(Object)
+		return ok && maps.EqualFunc(a, b, Equal)
+	case []any:
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, Equal)
+	}
+	return a == b
 }
 
 // Get returns the value at a canonical path such as userName, name.givenName,

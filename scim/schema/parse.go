@@ -2,7 +2,6 @@ package schema
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 )
@@ -101,6 +100,9 @@ func (p *parser) resource(body Object) (Object, error) {
 // of patch.Read.
 func (p *parser) attributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
+		if p.putCanonical(o, within, key, body[key]) {
+			continue
+		}
 		path, ref, known := p.Key(p.rt, within, key)
 		var err error
 		switch {
@@ -145,7 +147,7 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 	if ref.URN != "" {
 		o = within(o, ref.URN)
 	}
-	if old, repeated := o[ref.Attr.Name]; repeated && !reflect.DeepEqual(old, value) {
+	if old, repeated := o[ref.Attr.Name]; repeated && !Equal(old, value) {
 		return Fail(InvalidSyntax, ref.String(), "%s occurs twice, in different spellings and with different values", ref)
 	}
 	o[ref.Attr.Name] = value
@@ -203,6 +205,9 @@ func CheckRequired(rt *ResourceType, o Object) error {
 func requireAll(prefix string, attributes []Attribute, o Object) error {
 	for i := range attributes {
 		a := &attributes[i]
+		if !a.Required && a.Type != TypeComplex {
+			continue
+		}
 		path := prefix + a.Name
 		v, present := o[a.Name]
 		if text, isText := v.(string); isText && strings.TrimSpace(text) == "" {
@@ -222,12 +227,12 @@ func requireAll(prefix string, attributes []Attribute, o Object) error {
 }
 
 func requireSubs(a *Attribute, path string, v any) error {
+	if !slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return sub.Required }) {
+		return nil
+	}
 	elements, ok := v.([]any)
 	if !ok {
 		elements = []any{v}
-	}
-	if !slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return sub.Required }) {
-		return nil
 	}
 	for i, element := range elements {
 		o, _ := element.(Object)

@@ -68,9 +68,11 @@ func (r *Reader) Value(a *Attribute, path string, v any) (any, error) {
 	}
 	out := make([]any, 0, len(list))
 	for i, item := range list {
-		element, err := r.Element(a, elementPath(path, i, len(list)), item)
-		if err != nil {
-			return nil, err
+		element := item
+		if !r.takes(a, item) {
+			if element, err = r.Element(a, elementPath(path, i, len(list)), item); err != nil {
+				return nil, err
+			}
 		}
 		if o, ok := element.(Object); ok && r.Partial { // a new element has nothing to clear
 			maps.DeleteFunc(o, func(_ string, v any) bool { return v == nil })

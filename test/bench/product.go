@@ -155,7 +155,12 @@ func (p *product) bulk(c *conn, ids []string, document func(n int) []byte) error
 }
 
 func (p *product) create(c *conn, name string) (string, error) {
-	status, body, err := c.do(request(http.MethodPost, c.address, p.path("/Users"), p.org.Token, document(name)))
+	return p.post(c, "/Users", document(name))
+}
+
+// post creates a resource and returns its id. It decodes nothing, because the nodes need the cores.
+func (p *product) post(c *conn, endpoint string, resource []byte) (string, error) {
+	status, body, err := c.do(request(http.MethodPost, c.address, p.path(endpoint), p.org.Token, resource))
 	if err != nil {
 		return "", err
 	}
@@ -171,33 +176,11 @@ func (p *product) create(c *conn, name string) (string, error) {
 }
 
 func (p *product) group(name string, members []string) (string, error) {
-	type member struct {
-		Value string `json:"value"`
-	}
-	body := struct {
-		Schemas     []string `json:"schemas"`
-		DisplayName string   `json:"displayName"`
-		Members     []member `json:"members"`
-	}{[]string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, name, nil}
+	body := fmt.Appendf(make([]byte, 0, 50*len(members)), `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
 	for _, id := range members {
-		body.Members = append(body.Members, member{id})
+		body = append(append(append(body, `{"value":"`...), id...), `"},`...)
 	}
-	raw, err := json.Marshal(body)
-	if err != nil {
-		return "", err
-	}
-	c := &conn{address: p.host(0)}
-	status, answer, err := c.do(request(http.MethodPost, c.address, p.path("/Groups"), p.org.Token, raw))
-	if err != nil {
-		return "", err
-	}
-	var made struct {
-		ID string `json:"id"`
-	}
-	if status != http.StatusCreated {
-		return "", statusError("create group", status, answer)
-	}
-	return made.ID, errors.Join(json.Unmarshal(answer, &made), nil)
+	return p.post(&conn{address: p.host(0)}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
 }
 
 // workload makes clients; client i talks to node i modulo three.
