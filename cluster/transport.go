@@ -27,6 +27,7 @@ type transport struct {
 	hush       *hush
 	starts     *headStarts
 	contacts   contacts
+	pace       time.Duration // between a follower's last answer and the next heartbeat
 }
 
 func newTransport(n *Node) *transport {
@@ -41,7 +42,8 @@ func newTransport(n *Node) *transport {
 	return &transport{
 		NetworkTransport: network,
 		hush:             hush,
-		starts:           newHeadStarts(network.AppendEntries, hush.applied.Load),
+		pace:             min(n.config.Timing.Heartbeat/4, maxAge/2),
+		starts:           newHeadStarts(network.AppendEntries, hush.answered),
 	}
 }
 
@@ -59,6 +61,9 @@ func boundCommit(args *raft.AppendEntriesRequest) {
 
 // AppendEntries implements raft.Transport.
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if isHeartbeat(args) { // raft sends up to ten in each timeout, and they are most of what an idle region costs
+		time.Sleep(time.Until(t.contacts.last(id).Add(t.pace)))
+	}
 	boundCommit(args)
 	if t.hush.hold(id, args) {
 		*resp = raft.AppendEntriesResponse{RPCHeader: args.RPCHeader, Term: args.Term, LastLog: args.PrevLogEntry, Success: true}

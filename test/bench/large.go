@@ -81,9 +81,9 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 		}
 		for _, p := range all {
 			got := p.results[at{row.name, row.clients}]
-			middle := median(got, p50) / 1e6
-			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients, median(got, rate), middle, median(got, p99)/1e6,
-				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }), bound{most: row.most}.verdict(middle))
+			usual := median(got, p50) / 1e6
+			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients, median(got, rate), usual, median(got, p99)/1e6,
+				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }), bound{most: row.most}.verdict(usual))
 		}
 	}
 	return t.Flush()

@@ -70,19 +70,15 @@ func runPaced(clients []client, d, pause time.Duration, cpu func() time.Duration
 func noCPU() time.Duration { return 0 }
 
 // median of one figure over the samples of a cell.
-func median[T int64 | float64 | time.Duration](samples []sample, figure func(sample) T) T {
-	values := make([]T, 0, len(samples))
-	for _, s := range samples {
-		values = append(values, figure(s))
+func median(samples []sample, figure func(sample) float64) float64 {
+	values := make([]float64, len(samples))
+	for i, s := range samples {
+		values[i] = figure(s)
 	}
-	if len(values) == 0 {
-		return 0
-	}
-	slices.Sort(values)
-	return values[len(values)/2]
+	return middle(values)
 }
 
-// ratio is the median over rounds of a's rate by b's rate in the same round.
+// ratio is the median over rounds of a's figure by b's in the same round.
 func ratio[T any](a, b []T, figure func(T) float64) float64 {
 	var values []float64
 	for i := range min(len(a), len(b)) {
@@ -90,11 +86,16 @@ func ratio[T any](a, b []T, figure func(T) float64) float64 {
 			values = append(values, figure(a[i])/d)
 		}
 	}
+	return middle(values)
+}
+
+// middle sorts values and returns their median; 0 for none.
+func middle(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
 	}
 	slices.Sort(values)
-	return values[len(values)/2]
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 }
 
 func statusError(op string, status int, body []byte) error {

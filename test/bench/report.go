@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
-	"time"
 )
 
 // Names of cells that the floors speak of.
@@ -112,11 +111,11 @@ func report(w io.Writer, s settings, p *product) {
 				}
 			}
 			cost := "–"
-			if c := median(samples, func(s sample) time.Duration { return s.cpu }); c > 0 {
-				cost = fmt.Sprintf("%.1f", float64(c)/1e3)
+			if c := median(samples, cpu); c > 0 {
+				cost = fmt.Sprintf("%.1f", c/1e3)
 			}
 			fmt.Fprintf(t, "%s\t%d\t%.0f\t%.2f\t%.2f\t%s\t%d\t\n", name, n, median(samples, rate),
-				median(samples, p50)/1e6, median(samples, func(s sample) float64 { return float64(s.p99) })/1e6, cost, len(samples))
+				median(samples, p50)/1e6, median(samples, p99)/1e6, cost, len(samples))
 		}
 	}
 	_ = t.Flush()
