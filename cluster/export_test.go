@@ -61,7 +61,8 @@ func StartOn(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error
 // while commands are under way for as long as underWay says. It gives up with ctx.
 func (n *Node) LeadBehind(ctx context.Context, underWay func() bool) error {
 	behind := &reads{
-		raft: n.raft, fsm: fsm.New(state.Identity{}, func(error) {}), self: n.self, leadership: n.leadership,
+		onRead: func() {},
+		raft:   n.raft, fsm: fsm.New(state.Identity{}, func(error) {}), self: n.self, leadership: n.leadership,
 		underWay: underWay, ledgerTime: n.ledgerTime, stopped: n.stopped,
 	}
 	_, err := behind.lead(ctx)

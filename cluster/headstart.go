@@ -14,19 +14,23 @@ import (
 // raft still counts its own disk first, and then the followers'. A follower may have entries that the leader lost, in a crash
 // or because its disk refused them. They are like any entries sent before a crash: no other node creates entries of that term,
 // and a leader that did not store its own steps down.
+//
+// While somebody reads, followers also hear of a commit at once, see announce.
 type headStarts struct {
 	send      appendEntries
-	committed func() uint64 // an entry up to which all are
+	announced func(raft.ServerID, *raft.AppendEntriesRequest, bool) // hears whether a follower agreed
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*agreement // guarded by mu
+	committed struct{ index, term uint64 } // the newest entry that is known to be; guarded by mu
+	lastRead  time.Time                    // guarded by mu
 }
 
 // appendEntries is raft's call to a follower.
 type appendEntries func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
-func newHeadStarts(send appendEntries, committed func() uint64) *headStarts {
-	return &headStarts{send: send, committed: committed, followers: make(map[raft.ServerID]*agreement)}
+func newHeadStarts(send appendEntries, announced func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *headStarts {
+	return &headStarts{send: send, announced: announced, followers: make(map[raft.ServerID]*agreement)}
 }
 
 // agreement is what a follower has last agreed to.
@@ -56,7 +60,7 @@ func (s *headStarts) give(logs []*raft.Log) {
 		}
 		start := &headStart{args: f.next, done: make(chan struct{})}
 		start.args.Entries = logs
-		start.args.LeaderCommitIndex = max(f.next.LeaderCommitIndex, s.committed())
+		start.args.LeaderCommitIndex = max(f.next.LeaderCommitIndex, s.committed.index)
 		f.start = start
 		go func() {
 			defer close(start.done)
@@ -122,6 +126,47 @@ func (s *headStarts) answered(id raft.ServerID, to raft.ServerAddress, args *raf
 	if index > f.next.PrevLogEntry {
 		f.next.PrevLogEntry, f.next.PrevLogTerm = index, term
 	}
+	f.next.LeaderCommitIndex = max(f.next.LeaderCommitIndex, args.LeaderCommitIndex)
+	s.announce(id, f)
+}
+
+// commit notes that an entry is committed.
+func (s *headStarts) commit(log *raft.Log) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.committed.index, s.committed.term = log.Index, log.Term
+	for id, f := range s.followers {
+		s.announce(id, f)
+	}
+}
+
+// read notes that a read is being confirmed. Most revocations begin with one, too.
+func (s *headStarts) read() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lastRead = time.Now()
+	for id, f := range s.followers {
+		s.announce(id, f)
+	}
+}
+
+// announceFor is how long after a read commits are announced. Where nobody waits for it, that would make creates dearer by a tenth.
+const announceFor = 25 * time.Millisecond
+
+// announce tells a follower how much of what it has is committed. raft would wait for its timer, or for the next entries, which the
+// follower writes to its disk first; reads and revocations wait for the follower meanwhile. Only an entry of the agreement's own term
+// counts: a later leader may have replaced what the follower agreed to. Call it with mu held.
+func (s *headStarts) announce(id raft.ServerID, f *agreement) {
+	index := min(s.committed.index, f.next.PrevLogEntry)
+	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceFor {
+		return
+	}
+	f.next.LeaderCommitIndex = index
+	go func(to raft.ServerAddress, args raft.AppendEntriesRequest) {
+		var resp raft.AppendEntriesResponse
+		err := s.send(id, to, &args, &resp)
+		s.announced(id, &args, err == nil && resp.Success)
+	}(f.to, f.next)
 }
 
 // aheadLog gives entries a head start.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -50,7 +51,8 @@ func TestHeadStarts(t *testing.T) {
 				calls <- sent{args.PrevLogEntry, args.Entries[len(args.Entries)-1].Index, args.LeaderCommitIndex}
 				resp.Success = true
 				return nil
-			}, func() uint64 { return 6 })
+			}, nil)
+			s.commit(&raft.Log{Index: 6, Term: 2})
 			test.before(s)
 			s.give(after(7, 9, 0).Entries)
 			var resp raft.AppendEntriesResponse
@@ -74,12 +76,55 @@ func TestHeadStarts_failure(t *testing.T) {
 	gone := errors.New("gone")
 	s := newHeadStarts(func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {
 		return gone
-	},
-		func() uint64 { return 6 })
+	}, nil)
 	s.answered("b-1", "b-1@b:1", empty(7, 5), true)
 	s.give(after(7, 9, 0).Entries)
 	var resp raft.AppendEntriesResponse
 	if err := s.call("b-1", "b-1@b:1", after(7, 9, 7), &resp); !errors.Is(err, gone) || resp.Success {
 		t.Errorf("answered %+v, %v", resp, err)
+	}
+}
+
+func TestHeadStarts_announce(t *testing.T) {
+	agrees := func(s *headStarts, args *raft.AppendEntriesRequest) { s.answered("b-1", "b-1@b:1", args, true) }
+	ninth := &raft.Log{Index: 9, Term: 3}
+	for name, test := range map[string]struct {
+		steps func(s *headStarts)
+		want  []uint64 // commit indexes
+	}{
+		"it has the entry":       {func(s *headStarts) { agrees(s, after(7, 9, 7)); s.commit(ninth) }, []uint64{9}},
+		"it is the slower one":   {func(s *headStarts) { s.commit(ninth); agrees(s, after(7, 9, 7)) }, []uint64{9}},
+		"it has a part":          {func(s *headStarts) { agrees(s, after(7, 8, 7)); s.commit(ninth) }, []uint64{8}},
+		"it is told once":        {func(s *headStarts) { agrees(s, after(7, 9, 7)); s.commit(ninth); agrees(s, empty(9, 7)) }, []uint64{9}},
+		"nobody reads":           {func(s *headStarts) { time.Sleep(time.Second); agrees(s, after(7, 9, 7)); s.commit(ninth) }, nil},
+		"a read comes later":     {func(s *headStarts) { time.Sleep(time.Second); agrees(s, after(7, 9, 7)); s.commit(ninth); s.read() }, []uint64{9}},
+		"raft has told it":       {func(s *headStarts) { agrees(s, after(7, 9, 7)); agrees(s, empty(9, 9)); s.commit(ninth) }, nil},
+		"it has nothing new":     {func(s *headStarts) { agrees(s, empty(7, 7)); s.commit(ninth) }, nil},
+		"another leader's entry": {func(s *headStarts) { agrees(s, after(7, 9, 7)); s.commit(&raft.Log{Index: 9, Term: 4}) }, nil},
+		"it has refused meanwhile": {func(s *headStarts) {
+			agrees(s, after(7, 9, 7))
+			s.answered("b-1", "", empty(9, 7), false)
+			s.commit(ninth)
+		}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var got []uint64
+				s := newHeadStarts(func(_ raft.ServerID, _ raft.ServerAddress, _ *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+					resp.Success = true
+					return nil
+				}, func(_ raft.ServerID, args *raft.AppendEntriesRequest, agreed bool) {
+					if got = append(got, args.LeaderCommitIndex); !agreed || len(args.Entries) > 0 || args.PrevLogEntry < args.LeaderCommitIndex {
+						t.Errorf("sent %+v, agreed: %v", args, agreed)
+					}
+				})
+				s.read()
+				test.steps(s)
+				synctest.Wait()
+				if !slices.Equal(got, test.want) {
+					t.Errorf("announced %v, want %v", got, test.want)
+				}
+			})
+		})
 	}
 }

@@ -15,7 +15,7 @@ import (
 //
 // Such an answer tells raft that the follower follows this leader and has its log, and that is at most maxAge old: each
 // heartbeat the follower answers confirms it, because within a term nobody else changes its log. Raft commits nothing because
-// of it, since the request has no entries. Heartbeats are never held, and keep the lease.
+// of it, since the request has no entries. Heartbeats are always sent, and keep the lease.
 type hush struct {
 	stopped <-chan struct{}
 	stored  atomic.Uint64 // newest entry of the log
@@ -168,7 +168,8 @@ func (l toldLog) StoreLogs(logs []*raft.Log) error {
 // toldFSM tells of every entry that is committed.
 type toldFSM struct {
 	weighedFSM
-	hush *hush
+	hush   *hush
+	starts *headStarts
 }
 
 // Apply implements raft.FSM.
@@ -176,6 +177,7 @@ func (f toldFSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log}
 
 // ApplyBatch implements raft.BatchingFSM.
 func (f toldFSM) ApplyBatch(logs []*raft.Log) []any {
+	f.starts.commit(logs[len(logs)-1])
 	f.hush.applied.Store(logs[len(logs)-1].Index)
 	f.hush.tell()
 	return f.weighedFSM.ApplyBatch(logs)

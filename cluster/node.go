@@ -166,7 +166,7 @@ func (n *Node) memory() weighedFSM {
 
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
-	memory := toldFSM{weighedFSM: n.memory(), hush: n.transport.hush}
+	memory := toldFSM{weighedFSM: n.memory(), hush: n.transport.hush, starts: n.transport.starts}
 	logs := aheadLog{LogStore: toldLog{LogStore: n.storage.Logs, hush: n.transport.hush}, starts: n.transport.starts}
 	snapshots := receivingSnapshots{SnapshotStore: n.storage.Snapshots, installing: &n.installing}
 	var err error
@@ -216,7 +216,7 @@ func (n *Node) assemble(joining bool) {
 	}
 	n.reads = &reads{
 		raft: n.raft, fsm: n.fsm, self: n.self, leadership: n.leadership, callers: n.callers,
-		underWay: func() bool { return n.batcher.open.Load() > 0 }, ledgerTime: n.batcher.time,
+		underWay: func() bool { return n.batcher.open.Load() > 0 }, onRead: n.transport.starts.read, ledgerTime: n.batcher.time,
 		onTime: func(at directory.Time) {
 			n.clockOffset.Store(int64(at) - n.config.Now().UnixMicro())
 			n.warnOfClock()

@@ -80,6 +80,7 @@ type reads struct {
 	leadership *leadership
 	callers    *peer.Callers
 	underWay   func() bool // commands were proposed here and are not yet answered
+	onRead     func()      // called for each read that this node confirms as the leader
 	ledgerTime func() directory.Time
 	onTime     func(directory.Time) // told the leader's ledger time
 	wait       time.Duration
@@ -209,6 +210,7 @@ func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 
 // leadNow answers for this node as the leader, if it may at once.
 func (r *reads) leadNow() (readIndex, bool) {
+	r.onRead()
 	term, _ := r.leadership.term()
 	if term == 0 || !r.appliedCommitted() {
 		return readIndex{}, false
