@@ -238,15 +238,15 @@ func (d Document) Member(name string) (text string, ok, sure bool) {
 	if length == 0 || !known {
 		return "", false, false
 	}
-	at := strings.IndexByte(packed, begins[0])
-	if other := strings.IndexByte(packed, begins[1]); at < 0 || other >= 0 && other < at {
-		at = other
+	at := 1 // behind the document's own brace
+	for at < len(packed) && packed[at] != begins[0] && packed[at] != begins[1] {
+		if opening[packed[at]] {
+			return "", false, strings.IndexByte(packed, begins[0]) < 0 && strings.IndexByte(packed, begins[1]) < 0
+		}
+		at++
 	}
-	if at < 0 {
+	if at >= len(packed) {
 		return "", false, true
-	}
-	if inObject(packed[:at]) {
-		return "", false, false
 	}
 	end := at + 1
 	for end < len(packed) && packed[end] != '"' && packed[end] != '\\' && !isCode(packed[end]) {
@@ -280,13 +280,3 @@ var opening = func() (table [256]bool) {
 	table['{'], table[twoBytes] = true, true
 	return table
 }()
-
-// inObject reports whether another object than the name may begin in the first part of a packed text.
-func inObject(packed string) bool {
-	for i := 1; i < len(packed); i++ {
-		if opening[packed[i]] {
-			return true
-		}
-	}
-	return false
-}
