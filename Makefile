@@ -58,8 +58,10 @@ run: build ## run two regions, a demo identity provider and a mail sink here (do
 	$(BIN) dev $(ARGS)
 
 .PHONY: test
-test: browser strace promtool postgresql lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 7 minutes)
-	$(GO) test -count=1 -timeout 20m ./...
+# Suites over real processes mostly wait, so they start first, beside the others. lint has run vet.
+test: export GOGC := 300
+test: browser strace promtool postgresql build lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 5 minutes)
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/dev ./cluster ./...
 
 .PHONY: race
 race: export CGO_ENABLED := 1

@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/gin-gonic/gin"
 
@@ -15,12 +16,7 @@ import (
 // asks about themselves has its route where that is answered.
 func (a *server) apiRoutes() []route {
 	routes := []route{own(api.Do.Meta.GetOpenAPI.Row, a.getOpenAPI)}
-	var all []*openapi.Route
-	for _, operation := range api.Rows() {
-		if operation.Right != "" {
-			all = append(all, openapi.Of(operation))
-		}
-	}
+	all := operations()
 	for _, r := range all {
 		run := a.answer(r)
 		if r.TakesNothing() {
@@ -33,6 +29,16 @@ func (a *server) apiRoutes() []route {
 	}
 	return routes
 }
+
+// operations are derived from their types once, for all servers of a process.
+var operations = sync.OnceValue(func() (all []*openapi.Route) {
+	for _, operation := range api.Rows() {
+		if operation.Right != "" {
+			all = append(all, openapi.Of(operation))
+		}
+	}
+	return all
+})
 
 func apiClass(r *openapi.Route) *class {
 	switch {
