@@ -225,24 +225,15 @@ func findMembers(o *state.Organization, add, remove []directory.ResourceID, stag
 
 // knownNumbers finds the numbers of those ids that there are.
 func knownNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
-	var numbers []directory.Number
-	for _, id := range ids {
-		if number, ok := o.Number(id); ok {
-			numbers = append(numbers, number)
-		}
-	}
+	numbers, _ := o.Numbers(ids)
 	return numbers
 }
 
 // memberNumbers finds the numbers of members by id, each once and in order; an unknown id is a refusal that names it.
 func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
-	numbers := make([]directory.Number, 0, len(ids))
-	for _, id := range ids {
-		number, ok := o.Number(id)
-		if !ok {
-			return nil, directory.Errorf(directory.KindInvalid, "members", "there is no user or group %q in this organization", id)
-		}
-		numbers = append(numbers, number)
+	numbers, unknown := o.Numbers(ids)
+	if len(unknown) > 0 {
+		return nil, directory.Errorf(directory.KindInvalid, "members", "there is no user or group %q in this organization", unknown[0])
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers), nil

@@ -199,6 +199,21 @@ func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) 
 	return 0, false
 }
 
+// Numbers finds the numbers of users and groups by their ids, in the same order, and returns the ids that there are not.
+func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
+	for len(ids) > 0 {
+		found := o.users.Run(ids)
+		if len(found) == 0 {
+			found = o.groups.Run(ids[:1])
+		}
+		if len(found) == 0 {
+			unknown = append(unknown, ids[0])
+		}
+		numbers, ids = append(numbers, found...), ids[max(len(found), 1):]
+	}
+	return numbers, unknown
+}
+
 // Present returns those of many numbers, which ascend, that are of users and groups.
 func (o *Organization) Present(numbers []directory.Number) []directory.Number {
 	var present []directory.Number

@@ -129,6 +129,26 @@ func (r *Records[T]) colliding(id directory.ResourceID) (*T, bool) {
 	return nil, false
 }
 
+// Run returns the numbers of the first ids, as far as their records follow each other in creation order, with small gaps. The members of a
+// large group do, and the next record is found much faster than any other.
+func (r *Records[T]) Run(ids []directory.ResourceID) (numbers []directory.Number) {
+	const maxGap = 3
+	first, ok := r.ByID(ids[0])
+	if !ok {
+		return nil
+	}
+	h, gap := r.head(first), 0
+	for row := range r.order.From(orderRow[T]{source: h.Source, number: h.Number}) {
+		if gap++; r.head(row.record).ID == ids[len(numbers)] {
+			numbers, gap = append(numbers, row.number), 0
+		}
+		if gap > maxGap || len(numbers) == len(ids) {
+			break
+		}
+	}
+	return numbers
+}
+
 // ByNumber finds a record by its number.
 func (r *Records[T]) ByNumber(n directory.Number) (*T, bool) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {

@@ -68,3 +68,21 @@ func TestRecords_ByID_amongEqualHashes(t *testing.T) {
 		t.Errorf("found %v", user)
 	}
 }
+
+func TestRecords_Run(t *testing.T) {
+	users := NewRecords(func(u *directory.User) Head { return Head{u.ID, u.Number, u.Source, u.Active} })
+	for i, id := range "abcdefghij" {
+		users.Set(&directory.User{ID: directory.ResourceID(id), Number: directory.Number(i + 1), Source: directory.SourceSCIM}, nil)
+	}
+	for ids, want := range map[string]string{
+		"a": "[1]", "bcd": "[2 3 4]", "aei": "[1 5 9]", "af": "[1]", "cb": "[3]", "cc": "[3]", "ijx": "[9 10]", "axb": "[1]", "xa": "[]",
+	} {
+		var list []directory.ResourceID
+		for _, id := range ids {
+			list = append(list, directory.ResourceID(id))
+		}
+		if got := fmt.Sprint(users.Run(list)); got != want {
+			t.Errorf("%s: %s, want %s", ids, got, want)
+		}
+	}
+}
