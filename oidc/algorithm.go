@@ -10,15 +10,15 @@ import (
 	"domicile/oidc/provider"
 )
 
-// signature is by which algorithm a token was signed, and which ones its provider announced then.
+// signature is the algorithm of a token, and the algorithms that its provider announced at the time.
 type signature struct {
 	algorithm string
 	announced []string
 }
 
-// announcement returns the document by which a token is judged: a newer one than meta where that does not explain the token's
-// algorithm. So a provider that signs otherwise from one moment to the next is believed as soon as it announces it, and not a day
-// later. The header is not verified yet; it decides nothing else, and the provider is asked for it every 30 seconds at most.
+// announcement returns the discovery document to check a token against: a newer one than meta if that does not account for the token's
+// algorithm. So a provider that switches algorithms is believed as soon as it announces the change, not a day later. The header is not
+// verified yet; it decides nothing else, and causes at most one request every 30 seconds.
 func announcement(ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string) *provider.Metadata {
 	alg := algorithmIn(raw)
 	explained := slices.Contains(meta.Algorithms, alg) && (connection.Algorithm == "" || connection.Algorithm == alg)
@@ -31,7 +31,7 @@ func announcement(ctx context.Context, p *provider.Provider, connection *directo
 	return meta
 }
 
-// algorithmIn reads the algorithm in a token's header; empty where there is none to be read.
+// algorithmIn returns the algorithm in a token's header; empty if it is unreadable.
 func algorithmIn(raw string) string {
 	header, err := headerOf(raw[:min(len(raw), maxToken)])
 	if err != nil {
@@ -50,7 +50,7 @@ func (signed signature) strays(connection *directory.Connection) bool {
 		slices.Contains(signed.announced, connection.Algorithm)
 }
 
-// keepsTo refuses a sign-in whose token strays. The ledger is told what was offered, so that the owner may accept it.
+// keepsTo refuses a sign-in whose token strays. It records the offered algorithm in the ledger, so that the owner can accept it.
 func (s *Service) keepsTo(ctx context.Context, connection *directory.Connection, signed signature) *Refusal {
 	if !signed.strays(connection) {
 		return nil

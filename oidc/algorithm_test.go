@@ -144,7 +144,7 @@ func TestAlgorithm_announcedNow(t *testing.T) {
 	f.keeps("ES256", "")
 }
 
-// TestAlgorithm_refusedOtherwise: a token that is not good is no offer.
+// TestAlgorithm_refusedOtherwise: an invalid token creates no offer.
 func TestAlgorithm_refusedOtherwise(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.alice(nil)
@@ -183,7 +183,7 @@ func TestAlgorithm_notNoted(t *testing.T) {
 	f.keeps("RS256", "ES256")
 }
 
-// TestAlgorithm_logout: a logout token is held to the same, and is no offer.
+// TestAlgorithm_logout: a logout token follows the same rule, and creates no offer.
 func TestAlgorithm_logout(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.alice(nil)

@@ -101,8 +101,8 @@ func (s *Service) ClientKeys(ctx context.Context) ([]byte, error) {
 // errNoKey: the leader has not made a key yet.
 var errNoKey = errors.New("the region has no signing key yet")
 
-// ClientCertificate returns the certificate that owners upload where a provider takes no key set, in PEM: public, the same on
-// every node. Errors: KindNotFound while the region has none, KindUnavailable.
+// ClientCertificate returns the certificate that owners upload to a provider that accepts no key set, in PEM. It is public, and the
+// same on every node. Errors: KindNotFound while the region has none, KindUnavailable.
 func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -163,7 +163,7 @@ func (s *Service) assertions(ctx context.Context, connection *directory.Connecti
 	return proofs, nil
 }
 
-// clientAssertion signs that we are a client, at the time that it is at the provider.
+// clientAssertion signs a client assertion, using the provider's clock.
 func (s *Service) clientAssertion(key *directory.SigningKey, connection *directory.Connection, audience string) (string, error) {
 	now, client := s.providers.Of(connection.Issuer).Clock(s.deps.Now()), connection.ClientID
 	claims, err := json.Marshal(map[string]any{

@@ -15,9 +15,9 @@ import (
 const (
 	logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 	logoutType  = "logout+jwt"
-	// logoutLife is how old a logout token may be that says how long it lives: one that was not answered is sent again.
+	// logoutLife is the maximum age of a logout token with exp: a provider repeats a token that got no response.
 	logoutLife = 30 * time.Minute
-	// logoutMaxAge is for those that do not say how long they live.
+	// logoutMaxAge is the maximum age of a logout token without exp.
 	logoutMaxAge = 2 * time.Minute
 
 	maxTokenID   = 255
@@ -47,7 +47,7 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.strays(connection) { // no offer: it would have owners accept what sign-ins do not come with
+	if signed.strays(connection) { // no offer: owners would accept an algorithm that sign-ins do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -60,8 +60,7 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	})
 }
 
-// sentAgain makes a success of a request that came before, as providers send it again whose answer was lost, if what it asks for is
-// still so.
+// sentAgain turns a repeated request into a success if its effect still holds. Providers repeat a request whose response was lost.
 func (s *Service) sentAgain(ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool) *Refusal {
 	if refusal == nil || refusal.Reason != ReasonReplayed {
 		return refusal
@@ -72,8 +71,8 @@ func (s *Service) sentAgain(ctx context.Context, id directory.ConnectionID, refu
 	return nil
 }
 
-// serving returns an enabled connection as the region knows it, and its organization. It is asked when a provider
-// speaks to us: then a node that is cut off must not answer from what it remembers.
+// serving returns an enabled connection and its organization from a confirmed view. It is for requests from a provider, which a node
+// that is cut off must not answer from stale data.
 func (s *Service) serving(ctx context.Context, id directory.ConnectionID) (*state.Organization, *directory.Connection, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -90,8 +89,8 @@ func (s *Service) serving(ctx context.Context, id directory.ConnectionID) (*stat
 	return o, connection, nil
 }
 
-// verifyStatement reads what a provider signed for us other than an ID token. The form and the signature are held to the
-// rules of ID tokens; the claims are the caller's to judge, and whether the connection keeps to the algorithm.
+// verifyStatement verifies a provider's JWT that is not an ID token. Format and signature follow the rules for ID tokens; the caller
+// checks the claims and the connection's pinned algorithm.
 func (s *Service) verifyStatement(ctx context.Context, connection *directory.Connection, raw, kind string) (claimSet, signature, *Refusal) {
 	var signed signature
 	if len(raw) > maxStatement || strings.Count(raw, ".") != 2 {
@@ -133,7 +132,7 @@ type logoutNotice struct {
 	ends                 time.Time // by the provider's clock
 }
 
-// readLogout judges the claims of a logout token (§2.4, §2.6); the reason is empty if they are acceptable.
+// readLogout validates the claims of a logout token (§2.4, §2.6); the reason is empty if they are acceptable.
 func readLogout(claims claimSet, now time.Time, connection *directory.Connection) (logoutNotice, Reason) {
 	var notice logoutNotice
 	if !announcesLogout(claims) || claims.has("nonce") {
@@ -183,7 +182,7 @@ func addressed(claims claimSet, audience string) bool {
 	return len(list) == 1 && list[0] == audience
 }
 
-// logoutEnd judges the times of a logout token, and says when it ends.
+// logoutEnd validates the times of a logout token, and returns when it expires.
 func logoutEnd(claims claimSet, now time.Time) (time.Time, bool) {
 	if !claims.has("exp") {
 		issued, ok := issuedWithin(claims, now, logoutMaxAge+clockDrift)
@@ -193,7 +192,7 @@ func logoutEnd(claims claimSet, now time.Time) (time.Time, bool) {
 	return issued.Add(logoutLife), ok && unexpired(claims, now)
 }
 
-// issuedWithin reads iat, which is at most so long ago, and nbf where there is one.
+// issuedWithin checks that iat is within the maximum age, and checks nbf if it is present.
 func issuedWithin(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
 	seconds, ok := claims.seconds("iat")
 	issued := time.Unix(seconds, 0)
@@ -221,12 +220,12 @@ func named(claims claimSet, claim string, limit int) (string, bool) {
 	return value, true
 }
 
-// onceFor is under what name the ledger remembers that a token of a provider was used.
+// onceFor returns the key under which the ledger records that a provider's token was used.
 func onceFor(kind string, id directory.ConnectionID, token string) directory.Hash {
 	return seal.HashToken(kind + "\x00" + string(id) + "\x00" + token)
 }
 
-// rememberUntil is how long: past the moment from which no node takes the token any more, whatever its clock and the provider's say.
+// rememberUntil returns how long that record is kept: until no node accepts the token, whatever the clock skew.
 func rememberUntil(end time.Time) directory.Time {
 	return directory.Time(end.Add(clockDrift + rememberSlack).UnixMicro())
 }

@@ -10,16 +10,16 @@ const (
 	promptSelect = "select_account"
 )
 
-// Demand is what an application wants of a sign-in, besides what the connection asks of its provider (Core §3.1.2.1). The
-// provider is told; whether what it then says is enough is for those to judge who demanded it.
+// Demand is what an application requires of a sign-in, in addition to the connection's settings (Core §3.1.2.1). It is passed to the
+// provider; the caller that demanded it checks the result.
 type Demand struct {
-	Login  bool  // the person is to authenticate anew
-	Select bool  // the person is to choose an account
-	MaxAge int64 // seconds since the person authenticated; 0: no matter
+	Login  bool  // the person must authenticate again
+	Select bool  // the person must choose an account
+	MaxAge int64 // seconds since the person authenticated; 0: any
 }
 
-// promptOf returns the prompt to send. It is one at most, the one that asks for most, because not every provider takes a list; and
-// none that the provider does not take.
+// promptOf returns the prompt to send: only the strictest one, because not every provider accepts a list, and only one that the
+// provider supports.
 func promptOf(connection *directory.Connection, demand Demand) string {
 	login := demand.Login || connection.Prompt == promptLogin
 	switch {

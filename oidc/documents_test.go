@@ -165,7 +165,7 @@ func TestRefreshProviders(t *testing.T) {
 	}
 }
 
-// TestRun: what waits is written, and Run ends with its context.
+// TestRun: buffered data is written, and Run ends with its context.
 func TestRun(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.alice(nil)

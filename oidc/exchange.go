@@ -21,7 +21,7 @@ func (s *Service) metadata(ctx context.Context, issuer string) (*provider.Metada
 	return meta, nil
 }
 
-// troubleWith says what an error of a provider that was asked for a document means.
+// troubleWith classifies the error from fetching a provider's document.
 func troubleWith(err error) Reason {
 	failed, ok := errors.AsType[*provider.Error](err)
 	switch {
@@ -34,9 +34,9 @@ func troubleWith(err error) Reason {
 	}
 }
 
-// exchange trades the code at the token endpoint, once for each sign-in. The client authenticates in the one way that the
-// connection says: probing could burn the code. Where the replacement of a client secret or certificate is not finished the other
-// one is tried once, when the provider does not take the first.
+// exchange redeems the code at the token endpoint, once for each sign-in. The client authenticates only with the connection's method:
+// probing could invalidate the code. During the rotation of a client secret or certificate, the other one is tried once if the provider
+// rejects the first.
 func (s *Service) exchange(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (provider.Tokens, *Refusal) {
 	proofs, refusal := s.proofs(ctx, connection, meta)
 	if refusal != nil {
@@ -86,7 +86,7 @@ func (s *Service) letIn(ctx context.Context, connection *directory.Connection, p
 	}
 }
 
-// refusalOfExchange says what an error of the token endpoint means; nil without one.
+// refusalOfExchange classifies an error of the token endpoint; nil without one.
 func refusalOfExchange(connection *directory.Connection, err error) *Refusal {
 	if err == nil {
 		return nil
@@ -97,7 +97,7 @@ func refusalOfExchange(connection *directory.Connection, err error) *Refusal {
 		return refuse(troubleWith(err), err)
 	case idp.Of(connection.Issuer).Failure(refused.Words) == idp.FailureSecretExpired:
 		return refuse(ReasonClientSecretExpired, err)
-	case refused.Code == "invalid_client", refused.Status == http.StatusUnauthorized: // for which some have another code, or none
+	case refused.Code == "invalid_client", refused.Status == http.StatusUnauthorized: // some providers send another code for this, or none
 		return refuse(ReasonClientSecret, err)
 	default:
 		return refuse(ReasonExchange, err)

@@ -26,7 +26,7 @@ type Callback struct {
 	Connection directory.ConnectionID // of the path; empty: it came to the shared address
 	Values     url.Values             // of the query, or of the form that was posted
 	Cookies    []*http.Cookie
-	UserAgent  string // of the browser, of which its family is kept
+	UserAgent  string // of the browser; only its family is stored
 	Address    string // of the browser
 }
 
@@ -42,9 +42,9 @@ type SignedIn struct {
 	LogoutHint        string // for the cookie HintCookie, as long as the session lives; empty: none
 }
 
-// Finish ends a sign-in: it judges the callback, exchanges the code, verifies the ID token, finds the user and opens a
-// session. The order of the checks is that of increasing trust; nothing is sent to the provider for a callback that this
-// browser did not begin. The error is a *Refusal; a session that the browser had before is closed on success only.
+// Finish completes a sign-in: it validates the callback, exchanges the code, verifies the ID token, finds the user and opens a session.
+// The checks are in order of increasing trust; nothing is sent to the provider for a callback that this browser did not start. The
+// error is a *Refusal. The browser's previous session is closed only on success.
 func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, error) {
 	done, refusal := s.finish(ctx, callback)
 	s.deps.Metrics.signins.WithLabelValues(outcome(refusal)).Inc()
@@ -58,14 +58,13 @@ func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, erro
 	}
 	for _, cookie := range callback.Cookies {
 		if cookie.Name == s.SessionCookie() {
-			_ = s.Close(ctx, cookie.Value) // the browser no longer has it; if this fails it ends by its age
+			_ = s.Close(ctx, cookie.Value) // the browser no longer has it; if this fails, it expires
 		}
 	}
 	return done, nil
 }
 
-// TransactionCookie names the cookie of the sign-in that a callback belongs to, so that it can be deleted whatever became
-// of it.
+// TransactionCookie names the cookie of a callback's sign-in, so that it can be deleted whatever the outcome.
 func (s *Service) TransactionCookie(values url.Values) string {
 	return s.transactionCookie(values.Get("state"))
 }
@@ -104,7 +103,7 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
-	if id.at == 0 && t.Fresh { // it does not say when, but did it for this sign-in
+	if id.at == 0 && t.Fresh { // no auth_time, but the person authenticated for this sign-in
 		id.at = s.deps.Now().Unix()
 	}
 	done, refusal := s.enter(ctx, callback, t, connection, &id)
@@ -131,7 +130,8 @@ func (s *Service) enter(ctx context.Context, callback Callback, t *transaction, 
 		if refusal == nil || refusal.Reason != ReasonConnectionChanged {
 			return done, refusal
 		}
-		// The ledger goes by the connection's version. What this sign-in depends on may be as it was; whom it admits is judged anew.
+		// The ledger compares the connection's version. The settings that this sign-in depends on may be unchanged; admission is
+		// checked again.
 		if connection, refusal = s.unchanged(ctx, t); refusal != nil {
 			return SignedIn{}, refusal
 		}
@@ -139,7 +139,7 @@ func (s *Service) enter(ctx context.Context, callback Callback, t *transaction, 
 	return SignedIn{}, refuse(ReasonConnectionChanged, nil)
 }
 
-// wellFormed refuses what no honest provider sends: a parameter twice, tokens in the front channel, too much of it.
+// wellFormed refuses what no honest provider sends: a repeated parameter, tokens in the front channel, or too much data.
 func wellFormed(values url.Values) bool {
 	size := 0
 	for name, list := range values {
@@ -187,7 +187,7 @@ func (s *Service) recall(callback Callback) (*transaction, *Refusal) {
 	if subtle.ConstantTimeCompare([]byte(t.State), []byte(given)) != 1 {
 		return nil, refuse(ReasonTransactionInvalid, nil).by(t.Connection)
 	}
-	// The address that was asked for is the one that was called, be it a connection's own or the shared one.
+	// The callback must arrive at the requested redirect URI, whether it is the connection's own or the shared one.
 	called := s.deps.Region.SharedRedirectURI()
 	if callback.Connection != "" {
 		called = s.deps.Region.OwnRedirectURI(callback.Connection)
@@ -198,8 +198,8 @@ func (s *Service) recall(callback Callback) (*transaction, *Refusal) {
 	return t, nil
 }
 
-// unchanged returns the transaction's connection if the sign-in can rely on it as when it began, and the transaction was not
-// used since. The ledger has the last word on both; here they spare the provider a code that buys nothing.
+// unchanged returns the transaction's connection if its relevant settings are the same as at the start, and the transaction is still
+// unused. The ledger checks both again; checking here avoids a useless code exchange.
 func (s *Service) unchanged(ctx context.Context, t *transaction) (*directory.Connection, *Refusal) {
 	// Confirmed, because another node may have begun, or finished, this sign-in; and because a node that is cut off must
 	// not use up the code.
@@ -211,7 +211,7 @@ func (s *Service) unchanged(ctx context.Context, t *transaction) (*directory.Con
 		return nil, refuse(ReasonReplayed, nil)
 	}
 	connection, ok := view.Connection(t.Connection)
-	// The connection of a test is made anew when it ends: it is not the one that the test began through.
+	// A test's connection is created again at its end, so it differs from the one at its start.
 	if !ok || !connection.Enabled || s.trial == nil && !t.begunThrough(connection) || connection.Issuer != t.Issuer ||
 		t.RedirectURI != s.deps.Region.RedirectURI(connection) {
 		return nil, refuse(ReasonConnectionChanged, nil)
@@ -222,8 +222,8 @@ func (s *Service) unchanged(ctx context.Context, t *transaction) (*directory.Con
 	return connection, nil
 }
 
-// judgeResponse checks who answers (RFC 9207 §2.4) before it looks at what the answer is. A provider that is bound to name
-// itself cannot get out of it by announcing it no more.
+// judgeResponse checks the issuer of a response (RFC 9207 §2.4) before its content. A provider that is required to identify itself
+// cannot opt out by no longer announcing it.
 func judgeResponse(values url.Values, meta *provider.Metadata, bound bool) *Refusal {
 	issuer := values.Get("iss")
 	if (values.Has("iss") || meta.SendsIssuer || bound) && issuer != meta.Issuer {
@@ -241,7 +241,7 @@ func judgeResponse(values url.Values, meta *provider.Metadata, bound bool) *Refu
 	return nil
 }
 
-// authenticate exchanges the code and verifies what it bought.
+// authenticate exchanges the code and verifies the tokens.
 func (s *Service) authenticate(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (identity, *Refusal) {
 	p := s.providers.Of(connection.Issuer)
 	leave, ok := p.Enter()

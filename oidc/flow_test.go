@@ -65,7 +65,7 @@ func newFlow(t *testing.T, level uint64) *flow {
 	return f
 }
 
-// serve starts the node anew: it remembers nothing.
+// serve restarts the node: it remembers nothing.
 func (f *flow) serve() {
 	f.registry = prometheus.NewRegistry()
 	f.metrics = NewMetrics(f.registry)
@@ -95,7 +95,7 @@ func (f *flow) receive(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// connect writes the connection anew, with a secret and the one before it.
+// connect writes the connection again, with a secret and the previous one.
 func (f *flow) connect(secret, previous string) {
 	f.t.Helper()
 	put := &command.PutConnection{
@@ -226,7 +226,7 @@ func queryOf(t *testing.T, address string) url.Values {
 	return u.Query()
 }
 
-// TestFlow_choices: what the connection chooses is asked for, and what came back is held to it.
+// TestFlow_choices: the connection's settings are requested, and the response is checked against them.
 func TestFlow_choices(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings = directory.ConnectionSettings{
@@ -357,7 +357,7 @@ func TestFlow_initiated(t *testing.T) {
 	if _, err := f.service.Start(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
 		t.Errorf("by the connection: %v", err)
 	}
-	// What nobody began here is refused before the provider is asked.
+	// A callback for a sign-in that did not start here is refused before the provider is asked.
 	before := f.provider.Count(oidctest.EndpointToken)
 	_, err = f.service.Finish(t.Context(), Callback{
 		Connection: connection, Values: url.Values{"code": {"code"}, "state": {"state"}, "iss": {f.provider.Issuer()}},

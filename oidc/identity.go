@@ -12,12 +12,12 @@ import (
 	"domicile/oidc/provider"
 )
 
-// identity is whom a provider says that it has authenticated.
+// identity is the person that a provider has authenticated.
 type identity struct {
 	issuer, subject string
 	external        string // the provider's own immutable id, empty if there is none
 	usernames       []string
-	name            string // what the person is called, empty if it is not said
+	name            string // the person's name; empty if there is none
 	email           string
 	emailVerified   bool   // by what the provider says, or because it is authoritative for its people's addresses
 	emailDenied     bool   // the provider says that the address is not verified
@@ -26,19 +26,19 @@ type identity struct {
 	token           string // the ID token, where the provider takes it as a hint when the person signs out; else empty
 	signed          signature
 	measures        string    // see directory.SignIn
-	more            *userinfo // where there may be more to know; nil: nowhere, or it was asked
+	more            *userinfo // source of further claims; nil: none, or already asked
 
 	authentication
 }
 
-// userinfo is what the provider's endpoint of that name is asked with.
+// userinfo holds the parameters of a userinfo request.
 type userinfo struct {
 	meta        *provider.Metadata
 	accessToken string
 	profile     *idp.Provider
 }
 
-// profileOf returns what is peculiar to a connection's provider, with what its owner says about it.
+// profileOf returns the peculiarities of a connection's provider, combined with the owner's settings.
 func profileOf(connection *directory.Connection) *idp.Provider {
 	profile := *idp.Of(connection.Issuer)
 	profile.Authoritative = profile.Authoritative || connection.Authoritative
@@ -50,8 +50,8 @@ type authentication struct {
 	sid     string   // the provider's own name of its session
 	methods []string // amr
 	context string   // acr
-	at      int64    // auth_time, unix seconds; 0: not said
-	ends    int64    // session_expiry: until when the provider's session lasts at most, unix seconds; 0: not said
+	at      int64    // auth_time, unix seconds; 0: absent
+	ends    int64    // session_expiry: the latest end of the provider's session, unix seconds; 0: absent
 }
 
 func authenticationOf(claims claimSet) authentication {
@@ -92,7 +92,7 @@ func (id *identity) readNames(claims claimSet) {
 	}
 }
 
-// readEmail takes the address and what is said about it from one document, never from two.
+// readEmail takes the address and its verification status from the same document.
 func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
 	address, ok := claims.text("email")
 	if !ok || address == "" {

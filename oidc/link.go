@@ -9,10 +9,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// whois finds the provisioned user behind an identity. Where everybody in the world has the same issuer the account must be
-// of the organization's own. Then a link that exists decides, unless the directory says otherwise; without one the strongest hint
-// that leads to anybody does, and a hint below it is not asked. Users that the identity cannot claim are as good as absent; where one
-// is tied to another identity the owner may want to know.
+// whois finds the provisioned user of an identity. With an issuer that all customers share, the account must belong to the
+// organization. An existing link then decides, unless the directory contradicts it. Without a link, the strongest hint that matches a
+// user decides, and weaker hints are ignored. Users that the identity cannot claim count as absent; if one is linked to another
+// identity, the owner may want to know.
 func whois(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !inDomain(org, id.domain) {
@@ -70,8 +70,8 @@ func contradicted(o *state.Organization, connection *directory.Connection, id *i
 	return links
 }
 
-// inDomain reports whether a provider names one of the organization's domains. Letter case is the one liberty: look-alikes
-// beyond ASCII are other names.
+// inDomain reports whether a provider names one of the organization's domains. Only letter case is ignored: non-ASCII look-alikes are
+// other names.
 func inDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
@@ -152,8 +152,8 @@ func linkedThrough(o *state.Organization, connection *directory.Connection, user
 	return false
 }
 
-// linked reports whether the user has an identity already, on whichever connection. Then a matching address is not enough for a
-// second one: what one provider proved, another one does not take over by e-mail.
+// linked reports whether the user already has an identity on any connection. Then a matching address is not enough for a second one: a
+// provider must not take over another provider's user by e-mail.
 func linked(o *state.Organization, user *directory.User) bool {
 	for range o.LinksOf(user.ID) {
 		return true

@@ -11,13 +11,13 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loginState is what the state parameter of a sign-in says (RFC 6749 §4.1.1), sealed. That this browser began the sign-in is
-// proved by the transaction's cookie alone; where that is gone, the state still says where the person was going.
+// loginState is the sealed content of a sign-in's state parameter (RFC 6749 §4.1.1). Only the transaction's cookie proves that this
+// browser started the sign-in; if the cookie is gone, the state still has the person's destination.
 type loginState struct {
 	Connection directory.ConnectionID `json:"c"`
 	ReturnTo   string                 `json:"to,omitempty"` // a short path of this origin
 	Chosen     bool                   `json:"s,omitempty"`  // the provider was told to ask for the account
-	Repeats    int                    `json:"n,omitempty"`  // new attempts that led to this one without anybody's click
+	Repeats    int                    `json:"n,omitempty"`  // automatic retries that led to this attempt
 	Started    int64                  `json:"t"`            // unix seconds
 }
 
@@ -54,8 +54,7 @@ func (s *Service) openState(text string) (loginState, bool) {
 	return state, err == nil && json.Unmarshal(plain, &state) == nil
 }
 
-// repeat adds to a refusal what the state of its callback still tells: where the person was going and, where a new attempt would
-// do, that attempt.
+// repeat adds the information in a callback's state to a refusal: the person's destination and, if a retry would help, that retry.
 func (s *Service) repeat(callback Callback, refusal *Refusal) {
 	begun, ok := s.openState(callback.Values.Get("state"))
 	if !ok || callback.Connection != "" && callback.Connection != begun.Connection {
@@ -77,10 +76,10 @@ func (s *Service) repeat(callback Callback, refusal *Refusal) {
 	}
 }
 
-// passing reports whether a new attempt is likely to succeed: the sign-in was lost or sent twice, not refused.
+// passing reports whether a retry is likely to succeed: the sign-in was lost or sent twice, not refused.
 func passing(refusal *Refusal) bool {
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](refusal.Err); ok && refusal.Reason == ReasonExchange {
-		return refused.ErrorCode == "invalid_grant" // the code was used, by another node say, or is too old
+		return refused.ErrorCode == "invalid_grant" // the code was used, perhaps by another node, or is too old
 	}
 	return refusal.Reason.Class() == ClassExpired && refusal.Reason != ReasonOtherConnection
 }

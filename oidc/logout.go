@@ -65,7 +65,7 @@ func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (Farewe
 	return s.farewell(ctx, connection, session.ID, hint), nil
 }
 
-// farewell makes the logout request to the provider. Whatever is in the way of it leaves the person signed out here.
+// farewell builds the logout request to the provider. If that fails, the person is still signed out here.
 func (s *Service) farewell(ctx context.Context, connection *directory.Connection, session directory.SessionID, hint string) Farewell {
 	ctx, cancel := context.WithTimeout(ctx, farewellPatience)
 	defer cancel()
@@ -89,9 +89,8 @@ func (s *Service) farewell(ctx context.Context, connection *directory.Connection
 	return Farewell{URL: meta.EndSessionEndpoint + separator + query.Encode(), State: state}
 }
 
-// Returned notes that a browser is back from its provider's logout, with the state that it brought and the value of
-// FarewellCookie, and reports whether it is back from another logout than the one it left for. No session depends on it: it
-// ended before the browser left.
+// Returned records that a browser is back from its provider's logout. It compares the returned state with the value of FarewellCookie,
+// and reports whether they belong to different logouts. No session depends on it: it ended before the browser left.
 func (s *Service) Returned(given, kept string) (other bool) {
 	switch {
 	case given == "" || kept == "":
@@ -160,7 +159,7 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 		origin = "'none'" // a policy is made of it
 	}
 	if len(o.SessionsThrough(connection.ID, "", sid)) == 0 {
-		return origin, nil // anybody can ask, so only what changes something is written
+		return origin, nil // anybody can call this, so only real changes are written
 	}
 	return origin, s.endSessions(ctx, connection, &command.EndSessions{
 		Connection: connection.ID, ProviderSID: sid, Cause: "front-channel logout",
@@ -178,7 +177,7 @@ const (
 	meansRevocation   means = "revocation"
 )
 
-// logoutOutcomes lists, for each means, what can become of it besides "ok".
+// logoutOutcomes lists the outcomes of each means, besides "ok".
 func logoutOutcomes() map[means][]string {
 	var judged []string
 	for _, reason := range []Reason{
@@ -203,7 +202,7 @@ func logoutOutcomes() map[means][]string {
 	}
 }
 
-// newLogouts makes the counter with every series that there can be.
+// newLogouts creates the counter and initializes all of its series.
 func newLogouts() *prometheus.CounterVec {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_oidc_logouts_total",

@@ -70,7 +70,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// zero makes every series that there can be, so that an alert on an increase sees the first one too.
+// zero initializes every series, so that an alert on an increase also sees the first one.
 func (m *Metrics) zero() {
 	m.starts.WithLabelValues("ok")
 	for _, reason := range []Reason{
@@ -81,7 +81,7 @@ func (m *Metrics) zero() {
 	}
 	m.signins.WithLabelValues("ok")
 	for reason := range classes {
-		if reason.Class() != ClassUnknown { // such are of starts and of revocations
+		if reason.Class() != ClassUnknown { // those occur only in starts and revocations
 			m.signins.WithLabelValues(string(reason))
 		}
 	}

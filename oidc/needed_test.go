@@ -23,7 +23,7 @@ func (f *flow) logged(texts ...string) {
 	}
 }
 
-// TestNeeded_userinfo: userinfo is asked where the ID token leads to nobody, and its failure is in nobody's way else.
+// TestNeeded_userinfo: userinfo is asked if the ID token matches no user, and its failure blocks no other sign-in.
 func TestNeeded_userinfo(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.alice(nil)
@@ -161,7 +161,7 @@ func TestNeeded_clock(t *testing.T) {
 	}
 }
 
-// TestNeeded_clockOfAssertions: what we sign for a provider is of the time that it is there.
+// TestNeeded_clockOfAssertions: client assertions use the provider's clock.
 func TestNeeded_clockOfAssertions(t *testing.T) {
 	for _, drift := range []time.Duration{4 * time.Minute, -4 * time.Minute} {
 		f := newFlow(t, command.SecondLevel)
@@ -175,7 +175,7 @@ func TestNeeded_clockOfAssertions(t *testing.T) {
 	}
 }
 
-// TestUnreadable: what cannot be read is named as that, with its measures.
+// TestUnreadable: an unreadable response is reported as such, with its measures.
 func TestUnreadable(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})

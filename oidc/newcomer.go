@@ -15,17 +15,17 @@ import (
 
 const (
 	maxDisplayName = 200
-	admissions     = 3 // tries to find or make a user, where others make the same one at the same time
+	admissions     = 3 // attempts to find or create a user, if concurrent sign-ins create the same one
 )
 
-// admission is whom an identity is, in the organization as it is now.
+// admission is the user of an identity, in the organization's current state.
 type admission struct {
 	user   *directory.User
 	policy directory.SignInPolicy
 	level  uint64 // of the ledger
 }
 
-// admit finds the user behind an identity, or makes one where the organization wants newcomers.
+// admit finds the user of an identity, or creates one if the organization allows just-in-time users.
 func (s *Service) admit(ctx context.Context, connection *directory.Connection, id *identity) (admission, *Refusal) {
 	for range admissions {
 		// Confirmed, so that a person who was provisioned a moment ago on another node is known here.
@@ -166,8 +166,8 @@ func displayable(name string) string {
 	return directory.Cut(strings.TrimSpace(visible), maxDisplayName)
 }
 
-// resembled looks for an existing or deleted user with this external id or one of these names and addresses, all folded. It
-// returns why no new user may have them, and that user; empty if there is none.
+// resembled looks for an existing or deleted user with this external id or one of these names and addresses, all folded. It returns the
+// reason to refuse a new user, and the match; empty if there is none.
 func resembled(o *state.Organization, external string, keys []string) (Reason, directory.ResourceID) {
 	var live []*directory.User
 	if external != "" {

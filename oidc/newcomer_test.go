@@ -45,7 +45,7 @@ func TestFlow_newcomer(t *testing.T) {
 	}
 }
 
-// TestFlow_newcomerRefused: who does not become a user.
+// TestFlow_newcomerRefused: people who do not become users.
 func TestFlow_newcomerRefused(t *testing.T) {
 	f := newcomers(t)
 	f.user(directory.SourceSCIM, "known", "E-known", false)
@@ -184,7 +184,7 @@ func TestPerson_document(t *testing.T) {
 	}
 }
 
-// TestFlow_newcomerThin: what the ID token leaves out is asked for.
+// TestFlow_newcomerThin: claims that the ID token omits are requested.
 func TestFlow_newcomerThin(t *testing.T) {
 	f := newcomers(t)
 	f.person("sub-new", "new@acme.example", nil)

@@ -63,7 +63,7 @@ func (r *region) wantAsked(what string, discovery, keys int) {
 	}
 }
 
-// TestNodes_askOnce: what one node had the others take from the ledger, also when keys rotate.
+// TestNodes_askOnce: after one node has fetched a document, the others take it from the ledger, also when keys rotate.
 func TestNodes_askOnce(t *testing.T) {
 	r := newRegion(t, 3)
 	for n := range r.nodes {

@@ -13,7 +13,7 @@ import (
 // rememberSlack keeps a used transaction beyond its own expiry, so that clocks that differ cannot revive it.
 const rememberSlack = 5 * time.Minute
 
-// opening is all that a new session comes of.
+// opening holds everything that a new session is made from.
 type opening struct {
 	connection  *directory.Connection
 	transaction *transaction
@@ -32,8 +32,8 @@ func (o *opening) lifetime(now time.Time) time.Duration {
 	return life
 }
 
-// command consumes the transaction, ties the identity and opens the session. What came after the first release is told to
-// a ledger that takes it only: while a region is upgraded people sign in.
+// command consumes the transaction, links the identity and opens the session. Fields added after the first release are sent only if the
+// ledger's level supports them, so that people can sign in during an upgrade.
 func (o *opening) command(now time.Time) *command.OpenSession {
 	t, id := o.transaction, o.identity
 	opened := &command.OpenSession{
@@ -85,7 +85,7 @@ func (s *Service) open(ctx context.Context, o opening) (SignedIn, *Refusal) {
 	}, nil
 }
 
-// ledgerReason says what the ledger's refusal of a session means.
+// ledgerReason maps the ledger's refusal of a session to a reason.
 func ledgerReason(err error) Reason {
 	refused, ok := errors.AsType[*directory.Error](err)
 	if !ok {

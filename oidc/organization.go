@@ -29,14 +29,13 @@ func signsIn(view *state.View, o *state.Organization) bool {
 	return ok && planned(view, connection)
 }
 
-// SlugOf returns the slug of the organization that a person means who typed its name, one of its domains or an e-mail address
-// in one. If none or more than one matches, it returns slug, which is what was typed, written as a slug: strangers do not learn
-// which it was. An exact name wins over one that only matches without accents, spaces and punctuation. invited also looks for
-// organizations in which nobody signs in through a provider.
+// SlugOf resolves an organization's name, one of its domains, or an e-mail address in one, to its slug. If none or several match, it
+// returns slug, the input written as a slug, so that strangers cannot tell the two cases apart. An exact name wins over one that only
+// matches without accents, spaces and punctuation. invited includes organizations without single sign-on.
 func (s *Service) SlugOf(ctx context.Context, slug, name string, invited bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return slug // whoever asks next says so
+		return slug // the next call reports the error
 	}
 	exact := directory.Fold(name)
 	letters := lettersOf(directory.Plain(exact))
@@ -76,7 +75,7 @@ func called(name, letters string) bool {
 	return false
 }
 
-// lettersOf is what is left of a text without blanks and signs.
+// lettersOf returns a text without spaces and punctuation.
 func lettersOf(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {

@@ -11,8 +11,8 @@ import (
 // causeOwn is why a session ended, in audit.
 const causeOwn = "person"
 
-// Sessions lists the sessions of the signed-in person, oldest first; who's own is among them. The error is a
-// *directory.Error: KindForbidden for a break-glass session, KindUnavailable.
+// Sessions lists the sessions of the signed-in person, oldest first, including the current one. The error is a *directory.Error:
+// KindForbidden for a break-glass session, KindUnavailable.
 func (s *Service) Sessions(ctx context.Context, who Who) ([]*directory.Session, error) {
 	if who.Kind == directory.SessionBreakGlass {
 		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")
@@ -34,8 +34,8 @@ func (s *Service) Sessions(ctx context.Context, who Who) ([]*directory.Session, 
 	return sessions, nil
 }
 
-// EndSession ends one session of the signed-in person, on every node as soon as it applies. The error is a
-// *directory.Error: KindNotFound where the person has no such session, else as of Sessions.
+// EndSession ends one session of the signed-in person, on every node as soon as it applies. The error is a *directory.Error:
+// KindNotFound if the person has no such session; otherwise see Sessions.
 func (s *Service) EndSession(ctx context.Context, who Who, id directory.SessionID) error {
 	sessions, err := s.Sessions(ctx, who)
 	if err != nil {
@@ -49,8 +49,8 @@ func (s *Service) EndSession(ctx context.Context, who Who, id directory.SessionI
 	return directory.Errorf(directory.KindNotFound, "", "you have no session with this id")
 }
 
-// EndOtherSessions ends every session of the signed-in person but the present one, and counts them. Where it fails some may
-// have ended. Errors as of Sessions.
+// EndOtherSessions ends all sessions of the signed-in person except the current one, and counts them. After an error, some may have
+// ended. Errors: see Sessions.
 func (s *Service) EndOtherSessions(ctx context.Context, who Who) (int, error) {
 	sessions, err := s.Sessions(ctx, who)
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 	"domicile/oidc/provider"
 )
 
-// proof is what shows a token endpoint who we are: a client secret, or an assertion instead.
+// proof authenticates us at a token endpoint: a client secret, or an assertion.
 type proof struct {
 	secret    seal.Secret
 	assertion string
 	previous  bool // it belongs to the secret or certificate before the present one
 }
 
-// proofs returns what may let us in, the likeliest first: one, or two while a secret or certificate is replaced.
+// proofs returns our client credentials, the likeliest first: one, or two during the rotation of a secret or certificate.
 func (s *Service) proofs(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]proof, *Refusal) {
 	if connection.AuthMethod == directory.AuthPrivateKey {
 		return s.assertions(ctx, connection, meta)
@@ -40,12 +40,11 @@ func (s *Service) proofs(ctx context.Context, connection *directory.Connection, 
 	return proofs, nil
 }
 
-// secretPatience is for how long a provider is asked about a client secret.
+// secretPatience is the timeout for testing a client secret.
 const secretPatience = 5 * time.Second
 
-// Refuses reports whether the provider of a connection refuses the newest of what may let us in, and whether it refuses all of it. It is asked
-// to trade a code that it never gave: a client that is not let in hears that first (RFC 6749 §5.2). A provider that does not answer is said to
-// refuse nothing.
+// Refuses reports whether a connection's provider rejects our newest credential, and whether it rejects all of them. It exchanges a made-up
+// code: a provider reports failed client authentication first (RFC 6749 §5.2). A provider that does not respond counts as rejecting nothing.
 func (s *Service) Refuses(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, secretPatience)
 	defer cancel()
@@ -79,11 +78,11 @@ func SecretPlace(identity state.Identity, organization directory.OrganizationID,
 	return connection.SecretRow().In(identity.Region, identity.Cluster, organization)
 }
 
-// maxProofOrders bounds the connections of which is known which proof comes first.
+// maxProofOrders limits the connections whose order of proofs is remembered.
 const maxProofOrders = 1000
 
-// proofOrder remembers which proof a connection's provider took last where it did not take the first, so that a provider that
-// burns the code with the first try costs one sign-in and not all of them.
+// proofOrder remembers which proof a connection's provider last accepted, if it rejected the first. So a provider that invalidates the
+// code at the first attempt costs one sign-in, not all of them.
 type proofOrder struct {
 	mu    sync.Mutex
 	taken map[directory.ConnectionID]takenProof // guarded by mu
@@ -94,7 +93,7 @@ type takenProof struct {
 	previous bool
 }
 
-// meansOf names by what a connection may be let in: another version of it may well have the same.
+// meansOf identifies a connection's credentials, which may be the same across its versions.
 func meansOf(c *directory.Connection) directory.Hash {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %x %x %d", c.Issuer, c.ClientID, c.AuthMethod, []byte(c.ClientSecret),
 		[]byte(c.PreviousSecret), c.SecretExpires))
@@ -114,7 +113,7 @@ func (o *proofOrder) of(connection *directory.Connection, proofs []proof) []proo
 	return proofs
 }
 
-// took notes the proof that let us in where another was tried before.
+// took records the proof that was accepted after another one was rejected.
 func (o *proofOrder) took(connection *directory.Connection, proof proof) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

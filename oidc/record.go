@@ -17,7 +17,7 @@ import (
 
 const (
 	recordPause = 5 * time.Second // between two writings
-	maxRecorded = 20              // refusals of one log that have a row of their own, between two writings
+	maxRecorded = 20              // refusals of one log that get their own row, between two writes
 	maxRecords  = 5000            // rows that wait to be written on this node
 )
 
@@ -39,7 +39,7 @@ type logKey struct {
 	connection   directory.ConnectionID
 }
 
-// refusalLog is what waits for one log.
+// refusalLog holds the pending rows of one log.
 type refusalLog struct {
 	rows  []directory.SignIn
 	first map[likeness]int // where the first row of each likeness is
@@ -55,14 +55,14 @@ type likeness struct {
 
 func newRefusals() *refusals { return &refusals{logs: make(map[logKey]*refusalLog)} }
 
-// What becomes of a refusal, as the metric says it.
+// The outcomes of a refusal, as the metric names them.
 const (
 	recordWritten = "written"
 	recordFolded  = "folded"
 	recordDropped = "dropped"
 )
 
-// note keeps a refusal, and says what became of it: "" while it waits.
+// note buffers a refusal, and returns its outcome: "" while it waits.
 func (r *refusals) note(key logKey, row directory.SignIn) (outcome string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,8 +106,8 @@ func (r *refusals) settled(rows int) {
 	r.rows -= rows
 }
 
-// Record puts a refused sign-in into an organization's log within some seconds. The row says what directory.SignIn has of a
-// refusal, but for the time, which is now.
+// Record adds a refused sign-in to an organization's log within a few seconds. The row has the fields of directory.SignIn for a
+// refusal; its time is set to now.
 func (s *Service) Record(organization directory.OrganizationID, row directory.SignIn) {
 	s.record(logKey{organization: organization}, row)
 }
@@ -125,7 +125,7 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, named dir
 	row.Reason, row.Reference, row.User = string(refusal.Reason), refusal.Reference, refusal.taken
 	row.Connection, row.Measures = cmp.Or(refusal.through, named), refusal.measures()
 	if row.Email = cmp.Or(directory.Fold(refusal.address), row.Email); !strings.Contains(row.Email, "@") {
-		row.Email = "" // no address: it may be a password that somebody typed into the wrong field
+		row.Email = "" // not an address: it may be a password that was typed into the wrong field
 	}
 	key := logKey{connection: row.Connection}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
@@ -140,9 +140,8 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, named dir
 	s.record(key, row)
 }
 
-// writeRecords writes what was gathered, every five seconds, one command for each organization. While this node is cut off it
-// waits. What the ledger cannot take now is sent again under the same request id before anything newer, because it may have been
-// written.
+// writeRecords writes the buffered rows every five seconds, in one command for each organization. It waits while this node is cut off.
+// A command that fails is retried with the same request id before any newer one, because it may have been applied.
 func (s *Service) writeRecords(ctx context.Context) {
 	s.refusals.writing.Lock()
 	defer s.refusals.writing.Unlock()
@@ -163,8 +162,8 @@ func (s *Service) writeRecords(ctx context.Context) {
 	s.sendRecords(ctx)
 }
 
-// prepareRecords makes commands of the refusals of one organization. There are none for a connection that is gone, nor for a
-// ledger that does not take them yet.
+// prepareRecords builds the commands for the refusals of one organization. There are none for a deleted connection, or if the ledger's
+// level does not support them yet.
 func (s *Service) prepareRecords(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
 	if _, known := view.Organization(organization); !known || view.Level() < command.SecondLevel {
 		s.settleRecords(rows, recordDropped)

@@ -58,7 +58,7 @@ func TestRecords(t *testing.T) {
 	_, err = f.service.Start(t.Context(), StartRequest{Email: "nobody@acme.example", UserAgent: "curl", Address: "198.51.100.9"})
 	refused(err, ReasonProviderDown, "provider connection   198.51.100.9")
 
-	// What is put to no organization.
+	// Refusals that belong to no organization.
 	other := stray()
 	other.Connection = "unknown"
 	if _, err := f.service.Finish(t.Context(), other); err == nil {
@@ -182,7 +182,7 @@ func TestRecords_wait(t *testing.T) {
 	}
 }
 
-// TestRecords_bounded: what waits on a node is bounded, and counted where it is not kept.
+// TestRecords_bounded: a node's buffer is limited, and dropped rows are counted.
 func TestRecords_bounded(t *testing.T) {
 	waiting := newRefusals()
 	note := func(log, reason int) string {
@@ -244,7 +244,7 @@ func TestRecords_atOnce(t *testing.T) {
 	}
 }
 
-// A refusal reaches the log although its connection is deleted before it is written down, and is found by the address of whoever was refused.
+// A refusal reaches the log although its connection is deleted before it is written, and is found by the refused person's address.
 func TestField_typed07_connectionIsGone(t *testing.T) {
 	f := newFlow(t, command.SixthLevel)
 	f.person("sub-nobody", "Nobody@acme.example", nil)

@@ -87,7 +87,7 @@ const (
 	ClassProvider
 	// ClassNotProvisioned is a person whom the organization did not assign, or no longer does.
 	ClassNotProvisioned
-	// ClassUnavailable is a passing state of this region.
+	// ClassUnavailable is a temporary failure of this region.
 	ClassUnavailable
 )
 
@@ -176,20 +176,20 @@ type Refusal struct {
 	Provider  string // where the provider answered with an error: the OAuth error code, from a fixed list
 	Err       error  // the cause, for errors.Is; never shown, never logged
 
-	// Spent: a code went to the provider, so that this sign-in finishes nothing any more.
+	// Spent: the code was sent to the provider, so this sign-in cannot be completed any more.
 	Spent bool
 	// Connection is what this browser was signing in through, for another try; empty where that is not known.
 	Connection directory.ConnectionID
-	// ReturnTo is then where it was to lead, for another try too.
+	// ReturnTo is the destination of that sign-in, also for another try.
 	ReturnTo string
 	// Chosen: the provider was told to ask for the account.
 	Chosen bool
-	// Again is a new attempt that is likely to do, to be started without asking the person; nil: there is none.
+	// Again is a retry that is likely to succeed, and starts without asking the person; nil: there is none.
 	Again *StartRequest
 
-	through directory.ConnectionID // that the sign-in certainly is of, for the log of sign-ins
-	taken   directory.ResourceID   // for whom the identity was taken, for the same
-	address string                 // that the provider named, for the same
+	through directory.ConnectionID // the sign-in's connection, if it is certain; for the sign-in log
+	taken   directory.ResourceID   // the user that the identity matched; likewise
+	address string                 // the address that the provider sent; likewise
 }
 
 // Error returns the reason and the reference.
@@ -211,13 +211,13 @@ func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: newReference(), Err: cause}
 }
 
-// by adds the connection that a sign-in is of.
+// by adds the sign-in's connection.
 func (r *Refusal) by(connection directory.ConnectionID) *Refusal {
 	r.through = connection
 	return r
 }
 
-// of adds the user that an identity was taken for.
+// of adds the user that an identity matched.
 func (r *Refusal) of(user directory.ResourceID) *Refusal {
 	r.taken = user
 	return r

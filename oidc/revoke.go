@@ -37,10 +37,10 @@ const (
 	formatOpaque        = "opaque"
 )
 
-// RevokeUser ends all sessions of a user of the connection's organization because its provider asks for it. The token is
-// the caller's, the body the JSON request. The error is a *Refusal: ReasonRequest for a malformed request, ReasonTokenIssuer
-// and ReasonTokenAudience for a good token that is not for this, ReasonSubjectUnknown, ReasonSubjectProtected, one of
-// ClassUnavailable, ReasonProviderDown or ReasonProviderUnreadable where the same request may come again, and any other for a token that is not good.
+// RevokeUser ends all sessions of a user of the connection's organization, at its provider's request. The token authenticates the caller, and the
+// body is the JSON request. The error is a *Refusal: ReasonRequest for a malformed request; ReasonTokenIssuer and ReasonTokenAudience for a valid
+// token with another purpose; ReasonSubjectUnknown; ReasonSubjectProtected; one of ClassUnavailable, ReasonProviderDown or ReasonProviderUnreadable
+// if the request can be retried; and any other for an invalid token.
 func (s *Service) RevokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) error {
 	return s.told(ctx, meansRevocation, id, s.revokeUser(ctx, id, token, body))
 }
@@ -139,7 +139,7 @@ func readSubject(body []byte) (subjectID, bool) {
 	return subject, ok && len(members) == wanted
 }
 
-// find looks for the person in the connection's organization, and there only among those whom its provider answers for.
+// find looks for the person in the connection's organization, only among the users that its provider is responsible for.
 func (s *subjectID) find(o *state.Organization, connection *directory.Connection) (*directory.User, Reason) {
 	if s.format == formatEmail {
 		return usersAt(o, connection, directory.Fold(strings.TrimSpace(s.value)))
@@ -160,7 +160,7 @@ func (s *subjectID) find(o *state.Organization, connection *directory.Connection
 	return nil, ReasonSubjectUnknown
 }
 
-// usersAt finds the one user with an address as userName or primary e-mail. Of several the provider does not say which.
+// usersAt finds the one user with an address as userName or primary e-mail. Several matches are ambiguous.
 func usersAt(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
 	answersFor := func(user *directory.User) bool {
 		return user.Source == directory.SourceSCIM && !elsewhere(o, connection, address) || linkedThrough(o, connection, user)

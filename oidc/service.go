@@ -27,7 +27,7 @@ type Deps struct {
 	Keyring  *seal.Keyring
 	Identity state.Identity   // region and cluster: bound into all that is sealed
 	Region   directory.Region // LoginURL's origin is where providers send browsers back to
-	HTTP     *http.Client     // the guarded way out (egress); redirects must be off
+	HTTP     *http.Client     // the guarded client (egress); redirects must be off
 	Now      func() time.Time // nil = time.Now
 	Logger   *slog.Logger     // nil = silent
 	Metrics  *Metrics         // nil = measured, but not exported
@@ -75,7 +75,7 @@ func New(deps Deps) *Service {
 	}
 }
 
-// Run writes, until ctx ends, what no sign-in waits for: when sessions were used, who was refused, and providers' documents.
+// Run does the background writes until ctx ends: the use of sessions, refusals, and providers' documents.
 func (s *Service) Run(ctx context.Context) {
 	var group sync.WaitGroup
 	group.Go(func() { s.providers.Run(ctx) })
@@ -84,8 +84,8 @@ func (s *Service) Run(ctx context.Context) {
 	group.Wait()
 }
 
-// Flush writes who was refused lately, for a node that stops. Like every write it waits for a leader, for some seconds and no
-// longer than ctx.
+// Flush writes the buffered refusals, for a stopping node. Like every write it waits a few seconds for a leader, and no longer than
+// ctx.
 func (s *Service) Flush(ctx context.Context) { s.writeRecords(ctx) }
 
 // RefreshProviders asks the providers of all enabled connections for their documents, for the whole region (provider.Client.Refresh).
@@ -105,7 +105,7 @@ func every(ctx context.Context, pause time.Duration, do func(context.Context)) {
 	}
 }
 
-// serviceActor is who wrote what no person did.
+// serviceActor is the actor of commands that no person caused.
 const serviceActor = "oidc"
 
 // propose writes a command; that the ledger refuses it is an error.

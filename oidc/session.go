@@ -15,7 +15,7 @@ type Who struct {
 	// Kind says how the person signed in. A session of directory.SessionBreakGlass acts for the root user, on the settings of
 	// connections and nothing else: code that asks who is signed in for any other purpose has to refuse it.
 	Kind         directory.SessionKind
-	Person       *directory.User // who broke the glass, where the organization has a user with that address; else nil
+	Person       *directory.User // the break-glass person, if the organization has a user with that address; else nil
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session

@@ -8,9 +8,9 @@ import (
 // maxSpent bounds the sign-ins that one generation of spent remembers.
 const maxSpent = 100_000
 
-// spent remembers the sign-ins of which this node has sent a code to the provider, for as long as they could come again. The
-// ledger knows only those that ended well: an anonymous caller writes nothing into it. So a browser that keeps the cookie which it was
-// told to delete gets one exchange from each node, with codes that the provider made for this very sign-in (PKCE, nonce).
+// spent remembers the sign-ins whose code this node has sent to the provider, for as long as they could be replayed. The ledger knows
+// only successful ones, because anonymous callers must not write to it. So a browser that keeps the cookie that it was told to delete
+// gets one exchange from each node, and only with codes that the provider issued for this sign-in (PKCE, nonce).
 type spent struct {
 	mu     sync.Mutex
 	young  map[string]struct{} // by the transaction's id; guarded by mu, as the rest

@@ -35,7 +35,7 @@ type StartRequest struct {
 	UserAgent        string         // of the browser, of which its family is kept with a refusal
 	Address          string         // of the browser, likewise
 
-	repeats int // new attempts without a click, this one counted in
+	repeats int // automatic retries, including this one
 }
 
 // Redirect is where to send the browser, and the cookie to give it: Secure, HttpOnly, Path=/, SameSite=Lax.
@@ -48,8 +48,8 @@ type Redirect struct {
 	Drop        []string // names of older cookies to delete
 }
 
-// Start begins a sign-in. Whether a person exists makes no difference to it: the e-mail's domain decides alone. Nothing is
-// written but a refusal, and that later. The error is a *Refusal.
+// Start begins a sign-in. It does not depend on whether a person exists: only the domain of the address counts. It writes nothing
+// except, later, a refusal. The error is a *Refusal.
 func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.start(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcome(refusal)).Inc()
@@ -111,8 +111,8 @@ func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refus
 	}, nil
 }
 
-// connection finds the connection to sign in through. What this node does not know it asks the region for, because it may
-// have been set up on another node a moment ago.
+// connection finds the connection to sign in through. If this node does not know it, it takes a confirmed view, because it may have
+// been created on another node a moment ago.
 func (s *Service) connection(ctx context.Context, req StartRequest) (*directory.Connection, *Refusal) {
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
 		view, err := s.deps.Viewer.View(ctx, freshness)
@@ -177,7 +177,8 @@ func onlyConnectionTo(view *state.View, issuer string) (*directory.Connection, b
 	return found, found != nil
 }
 
-// loginHint is whom the provider should expect, empty where it should ask: Entra ID does not when it is told both.
+// loginHint returns the account that the provider should expect. It is empty if the provider should ask, because Entra ID does not ask
+// if it also gets a hint.
 func loginHint(connection *directory.Connection, req StartRequest) string {
 	hint := req.LoginHint
 	if hint == "" && emailDomain(req.Email) != "" {

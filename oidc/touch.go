@@ -64,8 +64,8 @@ func (s *Service) touch(session *directory.Session, now directory.Time) {
 	}
 }
 
-// writeTouches writes what was gathered, every ten seconds. While this node is cut off it waits; what could not be written is
-// gathered again, because the ledger keeps the last use and so may be told twice.
+// writeTouches writes the buffered uses every ten seconds. It waits while this node is cut off. Uses that could not be written are
+// buffered again; a repeat does no harm, because the ledger keeps only the latest use.
 func (s *Service) writeTouches(ctx context.Context) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

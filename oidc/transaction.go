@@ -21,9 +21,9 @@ const (
 	maxCookieHeader   = 7 << 10 // of all cookies together: nginx refuses 8 KiB, unless it is told otherwise
 )
 
-// transaction is a sign-in under way. It lives nowhere but in a sealed cookie of the browser that began it: any node can
-// finish it, and no other browser can. What was asked of the provider is not in it, but for Fresh: it is the connection's
-// choice, and one that is not what the sign-in began through finishes nothing. So nodes of two releases read the same format.
+// transaction is a sign-in in progress. It is stored only in a sealed cookie of the browser that started it: any node can finish it,
+// and no other browser can. Except for Fresh, it omits the parameters sent to the provider: they come from the connection, and a
+// sign-in fails if its connection has changed. So nodes of two releases read the same format.
 type transaction struct {
 	Format            int                    `json:"v"`
 	ID                string                 `json:"id"`
@@ -37,7 +37,7 @@ type transaction struct {
 	Verifier          string                 `json:"pkce"`
 	RedirectURI       string                 `json:"uri"`
 	ReturnTo          string                 `json:"to"`
-	Fresh             bool                   `json:"fresh,omitempty"` // the provider was told to authenticate the person anew
+	Fresh             bool                   `json:"fresh,omitempty"` // the provider was told to authenticate the person again
 	Started           int64                  `json:"iat"`             // unix seconds, as Expires
 	Expires           int64                  `json:"exp"`
 }
@@ -46,7 +46,7 @@ func (t *transaction) started() time.Time { return time.Unix(t.Started, 0) }
 
 func (t *transaction) expired(now time.Time) bool { return now.Unix() >= t.Expires }
 
-// begunThrough reports whether a connection is still the one that the sign-in began through, as far as it depends on it.
+// begunThrough reports whether the settings of a connection that the sign-in depends on are the same as at its start.
 func (t *transaction) begunThrough(connection *directory.Connection) bool {
 	if t.Trust == "" {
 		return connection.Version == t.ConnectionVersion
@@ -96,9 +96,9 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// Surplus names the transaction cookies that a browser has to drop before it gets another cookie of so many bytes: those that no
-// longer open or have expired, and the oldest above the bounds. Somebody who comes back to one of them is not lost: the state says
-// where they were going.
+// Surplus names the transaction cookies that a browser must drop before it gets another cookie of this size: those that no longer open
+// or have expired, and the oldest beyond the limits. A person who returns to one of them can still continue, because the state has
+// their destination.
 func (s *Service) Surplus(cookies []*http.Cookie, coming int) []string {
 	type open struct {
 		name    string

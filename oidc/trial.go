@@ -25,11 +25,11 @@ type trial struct {
 	claims []Claim
 }
 
-// Claim is something that a provider said about the person who signed in.
+// Claim is a provider's claim about the person who signed in.
 type Claim struct{ Name, Value string }
 
-// Over returns the service over a throw-away ledger, for one sign-in that is only a test: all is judged as ever, and whatever comes of it,
-// sessions and links, is in that ledger alone. Nothing is logged or counted. The name tells its callbacks from those of real sign-ins.
+// Over returns the service on a temporary ledger, for one test sign-in. All checks run as usual, and sessions and links are written only
+// to that ledger. Nothing is logged or counted. The name distinguishes its callbacks from those of real sign-ins.
 func (s *Service) Over(ledger interface {
 	command.Proposer
 	state.Viewer
@@ -55,13 +55,13 @@ func (s *Service) TrialOf(callback Callback) (string, bool) {
 	return "", false
 }
 
-// Claims returns what the provider said in a test, by name; none unless its tokens were good.
+// Claims returns the provider's claims in a test, by name; none unless its tokens were valid.
 func (s *Service) Claims() []Claim {
 	slices.SortFunc(s.trial.claims, func(a, b Claim) int { return cmp.Compare(a.Name, b.Name) })
 	return s.trial.claims
 }
 
-// saw notes the claims of a test. The first to name one counts, as in a sign-in.
+// saw records the claims of a test. The first value of a claim wins, as in a sign-in.
 func (t *trial) saw(claims claimSet) {
 	if t == nil {
 		return

@@ -144,8 +144,8 @@ func names(t *testing.T, object []byte) (names []string) {
 	return names
 }
 
-// TestFlow_spent: one exchange for each sign-in, whatever became of it. What failed before the code was sent, and was our
-// fault, may come again.
+// TestFlow_spent: one exchange for each sign-in, whatever its outcome. A sign-in that failed on our side before the code was sent can
+// be repeated.
 func TestFlow_spent(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.alice(nil)

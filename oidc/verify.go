@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	maxToken     = 256 << 10 // of people in a thousand groups, which nobody reads
-	maxStatement = 32 << 10  // of what a provider signs for us besides
+	maxToken     = 256 << 10 // enough for people in a thousand groups, which are ignored
+	maxStatement = 32 << 10  // of a provider's other JWTs
 	maxSubject   = 255       // Core §2
 
-	// clockDrift is how far a provider's clock may be from ours. Which token is meant for which sign-in says the nonce, not the time.
+	// clockDrift is how far a provider's clock may be from ours. The nonce, not the time, ties a token to its sign-in.
 	clockDrift = 5 * time.Minute
 	// clockSlack is by how much two moments of one clock may be in the wrong order.
 	clockSlack = 60 * time.Second
@@ -37,12 +37,12 @@ type expectation struct {
 	contexts                []string  // acr values of which one was asked for; none: any will do
 }
 
-// verifyToken is the one place where an ID token is judged (Core §3.1.3.7). go-oidc checks signature, issuer and audience;
-// everything that it leaves to its caller is checked here, and what it checks is checked again, so that the reason of a refusal is
-// known and a change of the library cannot let anybody in. Times are judged here alone, by the provider's clock.
+// verifyToken is the one place where an ID token is validated (Core §3.1.3.7). go-oidc checks signature, issuer and audience. This
+// function checks everything else, and repeats those checks, so that the reason of a refusal is known and a change in the library
+// cannot let anybody in. Times are checked only here, against the provider's clock.
 //
-// Whether the connection keeps to the algorithm is judged after it (Service.keepsTo): only of a token that is good otherwise it
-// can be said that the provider offered another one.
+// The pinned algorithm is checked afterwards (Service.keepsTo): only an otherwise valid token shows that the provider offers another
+// one.
 func (s *Service) verifyToken(ctx context.Context, p *provider.Provider, raw string, want expectation) (claims claimSet, alg string, refusal *Refusal) {
 	alg, id, refusal := checkForm(raw, want.algorithms)
 	if refusal != nil {
@@ -75,7 +75,7 @@ func (s *Service) verifyToken(ctx context.Context, p *provider.Provider, raw str
 	return claims, alg, nil
 }
 
-// tokenError is what can be said in numbers of a token that was refused.
+// tokenError describes a refused token in numbers.
 type tokenError struct {
 	size   int      // bytes
 	claims claimSet // nil: they were not read
@@ -83,7 +83,7 @@ type tokenError struct {
 	cause  error
 }
 
-// Error says no more than that.
+// Error implements error without revealing the token.
 func (e *tokenError) Error() string { return "the token is not acceptable" }
 
 // Unwrap returns the cause.
@@ -186,8 +186,8 @@ func issuedTo(claims claimSet, client string) bool {
 	return slices.Contains(audience, client) && (party == client || !claims.has("azp") && len(audience) == 1)
 }
 
-// judgeAuthentication checks that the person authenticated as was asked (Core §3.1.3.7 steps 12 and 13), and that the
-// provider does not know the session to be over.
+// judgeAuthentication checks that the person authenticated as requested (Core §3.1.3.7 steps 12 and 13), and that the provider's
+// session has not ended.
 func judgeAuthentication(claims claimSet, now time.Time, want expectation) Reason {
 	slack := int64(clockSlack / time.Second)
 	drift := driftOf(claims, now, want.started)
@@ -208,8 +208,8 @@ func judgeAuthentication(claims claimSet, now time.Time, want expectation) Reaso
 	return ""
 }
 
-// driftOf returns by how many seconds the provider's clock is ahead of ours, negative where it is behind, as far as it can be told: a
-// token that has just come was made neither after now nor before the sign-in began.
+// driftOf estimates by how many seconds the provider's clock is ahead of ours, negative if it is behind: a token that has just arrived
+// was issued between the start of the sign-in and now.
 func driftOf(claims claimSet, now, started time.Time) int64 {
 	issued, ok := claims.seconds("iat")
 	switch {
@@ -222,7 +222,7 @@ func driftOf(claims claimSet, now, started time.Time) int64 {
 	}
 }
 
-// clockOf says how far the provider's clock is off, where it is by more than a slow way of the token explains.
+// clockOf returns the provider's clock offset, if it is more than network delay can explain.
 func clockOf(claims claimSet, now time.Time) string {
 	issued, _ := claims.seconds("iat")
 	if off := issued - now.Unix(); max(off, -off) > int64(clockSlack/time.Second) {

@@ -52,7 +52,7 @@ func TestDeployExamples_nginx(t *testing.T) {
 	}
 }
 
-// What a client claims is removed, in both spellings, before the question is asked; the answer's headers are all copied.
+// The client's own headers are removed, in both spellings, before the check; all headers of the response are copied.
 func TestDeployExamples_traefik(t *testing.T) {
 	type server struct {
 		URL string `yaml:"url"`
@@ -111,8 +111,7 @@ func TestDeployExamples_traefik(t *testing.T) {
 	}
 }
 
-// What a client claims is removed before the question is asked; the answer's headers are all copied; a node that cannot know is
-// no refusal.
+// The client's own headers are removed before the check; all headers of the response are copied; an unavailable node is not a refusal.
 func TestDeployExamples_envoy(t *testing.T) {
 	type patterns struct {
 		Patterns []struct {

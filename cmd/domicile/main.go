@@ -16,7 +16,7 @@ import (
 )
 
 func main() {
-	net.DefaultResolver = egress.SystemResolver() // for all that a process looks up
+	net.DefaultResolver = egress.SystemResolver() // for all lookups of the process
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := cli.Execute(ctx, newRootCommand(), os.Args[1:]); err != nil {

@@ -129,7 +129,7 @@ func writeNewFile(path string, content []byte) error {
 	return f.Close()
 }
 
-// must stops on a mistake of ours in wiring the command line.
+// must panics on a programming error in the setup of the command line.
 func must(err error) {
 	if err != nil {
 		panic(err)

@@ -43,7 +43,7 @@ func newServeCommand() *cobra.Command {
 	return cmd
 }
 
-// checkConfig says whether the node would start, and on standard error what it would start with all the same.
+// checkConfig reports whether the node would start, and prints warnings to standard error.
 func checkConfig(cmd *cobra.Command, file string, out *cli.Output) error {
 	verdict, err := node.Check(cmd.Context(), file)
 	if err != nil {

@@ -38,7 +38,7 @@ type line struct {
 	Hash         string            `json:"hash,omitempty"`
 }
 
-// erased stands before a digest that has taken the place of a salt.
+// erased is the prefix of a digest that has replaced a salt.
 const erased = "erased:"
 
 // Write returns the file of a log, whose rows come oldest first.
@@ -75,7 +75,7 @@ func lineOf(row *directory.AuditRow) line {
 
 func hexOf(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
 
-// row reads a line. What is malformed in it gives another hash.
+// row parses a line. Malformed content results in a different hash.
 func (l *line) row() *directory.AuditRow {
 	row := &directory.AuditRow{
 		At: directory.Time(l.At.UnixMicro()), Actor: l.Actor, Event: l.Event, Organization: directory.OrganizationID(l.Organization),

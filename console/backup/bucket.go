@@ -13,8 +13,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// partSize is how much of a backup is sent at a time, and held in memory for that. Of 10,000 parts, which is the most that S3 takes, a backup may
-// have 160 GB.
+// partSize is how much of a backup is buffered and sent at a time. With S3's limit of 10,000 parts, a backup can have 160 GB.
 const partSize = 16 << 20
 
 // Bucket is a place in a service that speaks S3.
@@ -23,12 +22,12 @@ type Bucket struct {
 	name, prefix string
 }
 
-// BucketConfig says which one. All of it is required but the prefix and the location.
+// BucketConfig identifies a bucket. All fields are required except the prefix and the location.
 type BucketConfig struct {
 	Endpoint  string // https://s3.eu-central-1.amazonaws.com
 	Name      string
 	Prefix    string // of the names in it; "" or with a slash at its end
-	Location  string // as the service calls it; "": it is asked
+	Location  string // the service's name for its region; "": detected
 	AccessKey string
 	SecretKey string
 	Transport http.RoundTripper
@@ -73,7 +72,7 @@ func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	return u, nil
 }
 
-// upload is an object that is there once all of it was sent.
+// upload is an object that exists only once it is completely sent.
 type upload struct {
 	*io.PipeWriter
 	done chan error
@@ -108,7 +107,7 @@ func (b *Bucket) Delete(ctx context.Context, name string) error {
 	return explain(b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }
 
-// explain makes fs.ErrNotExist of what is not there. A bucket that is not there is another matter.
+// explain maps a missing object to fs.ErrNotExist. A missing bucket is a different error.
 func explain(err error) error {
 	if err != nil && minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		return fmt.Errorf("%w: %w", fs.ErrNotExist, err)

@@ -14,15 +14,15 @@ import (
 // Directory is a place that all nodes of a region mount.
 type Directory struct {
 	Path string
-	// AnyDisk allows one on the node's own disk, for development. Otherwise that is refused: nothing is mounted there, and the backups
-	// would be lost with the node.
+	// AnyDisk allows a directory on the node's own disk, for development. Otherwise that is refused: nothing is mounted there, and the
+	// backups would be lost with the node.
 	AnyDisk bool
 }
 
 // String implements Place.
 func (d Directory) String() string { return d.Path }
 
-// mounted returns an error where the directory is not there, or on the node's own disk.
+// mounted returns an error if the directory is missing, or on the node's own disk.
 func (d Directory) mounted() error {
 	here, err := os.Stat(d.Path)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // Keeper takes a region's backups while its node leads.
 type Keeper struct {
 	Config
-	proven atomic.Int64  // when the newest one that this node has proven was taken, in Unix seconds; 0: none
+	proven atomic.Int64  // time of the newest backup that this node has verified, in Unix seconds; 0: none
 	busy   chan struct{} // full while a run is under way
 }
 
@@ -30,7 +30,7 @@ type Config struct {
 // New makes a keeper; nothing happens before Run.
 func New(c Config) *Keeper { return &Keeper{Config: c, busy: make(chan struct{}, 1)} }
 
-// patience is how long a place may take for all that a run does there. One hangs for ever where a mounted disk has lost its server.
+// patience is the timeout for all of a run's calls to the place. A call hangs forever if a mounted disk has lost its server.
 const patience = time.Hour
 
 // Run takes a backup if one is due, or the newest has vanished.
@@ -51,7 +51,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	select {
 	case err := <-done:
 		return err
-	case <-ctx.Done(): // what reads or writes a file does not end with it
+	case <-ctx.Done(): // file operations ignore the context
 		return fmt.Errorf("%s does not answer: %w", k.Place, ctx.Err())
 	}
 }
@@ -70,7 +70,7 @@ func (k *Keeper) run(ctx context.Context) error {
 	if !has(files, time.Unix(k.proven.Load(), 0)) {
 		k.proven.Store(0)
 	}
-	if !k.fresh() && len(files) > 0 && files[0].At.Unix() > k.proven.Load() { // by another node, that led before
+	if !k.fresh() && len(files) > 0 && files[0].At.Unix() > k.proven.Load() { // by a previous leader
 		if err := k.prove(ctx, files[0]); err != nil {
 			k.Logger.LogAttrs(ctx, slog.LevelWarn, "the newest backup is no good", slog.String("file", files[0].Name), slog.Any("error", err))
 		} else {
@@ -88,7 +88,7 @@ func (k *Keeper) run(ctx context.Context) error {
 	return k.tidy(ctx)
 }
 
-// tidy deletes what is too old, and what was never finished. It runs only after a new backup was proven.
+// tidy deletes expired and unfinished backups. It runs only after a new backup was verified.
 func (k *Keeper) tidy(ctx context.Context) error {
 	names, err := k.Place.List(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ func (k *Keeper) tidy(ctx context.Context) error {
 	return nil
 }
 
-// Gauge tells how old the newest proven backup is.
+// Gauge exports the time of the newest verified backup.
 func (k *Keeper) Gauge() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "domicile_backup_proven_timestamp_seconds",

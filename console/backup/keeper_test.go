@@ -119,7 +119,7 @@ func TestKeeper_lostFile(t *testing.T) {
 	}
 }
 
-// TestKeeper_broken: what is no good never counts as a backup, and takes no good one away.
+// TestKeeper_broken: an invalid file never counts as a backup, and never displaces a valid one.
 func TestKeeper_broken(t *testing.T) {
 	place := Directory{Path: t.TempDir(), AnyDisk: true}
 	w := newWorld(place)

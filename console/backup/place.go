@@ -11,11 +11,11 @@ import (
 	"domicile/internal/seal"
 )
 
-// Place is where backups are kept. What is not there is fs.ErrNotExist.
+// Place is where backups are kept. A missing file is fs.ErrNotExist.
 type Place interface {
 	// List returns the names of the files.
 	List(ctx context.Context) ([]string, error)
-	// Create begins a file, which is there once it is closed without an error.
+	// Create begins a file, which appears once it is closed without an error.
 	Create(ctx context.Context, name string) (File, error)
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 	Delete(ctx context.Context, name string) error
@@ -23,16 +23,16 @@ type Place interface {
 	String() string
 }
 
-// File is one that is being written.
+// File is a file that is being written.
 type File interface {
 	io.WriteCloser
-	Abort() // after which nothing of it is left; after Close it does nothing
+	Abort() // discards the file; does nothing after Close
 }
 
-// markName is the file that says whose backups are in a place.
+// markName is the file that names the region and cluster that own a place.
 const markName = "domicile-backups.json"
 
-// mark is what that file says.
+// mark is the content of that file.
 type mark struct {
 	Region  string `json:"region"`
 	Cluster string `json:"cluster"`

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Backup is one in a place.
+// Backup is a backup in a place.
 type Backup struct {
 	Name string
 	At   time.Time // when it was taken
@@ -54,7 +54,7 @@ const (
 	week = 7 * day
 )
 
-// expired returns the backups that are to be deleted. They come the newest first, and that one always stays.
+// expired returns the backups to delete. They are sorted newest first, and the newest always stays.
 func (r Retention) expired(files []Backup, now time.Time) (expired []Backup) {
 	type period struct {
 		begin  time.Time

@@ -11,7 +11,7 @@ var start = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 
 func taken(at time.Time) Backup { return Backup{nameOf("eu", at), at} }
 
-// TestRetention lives through a year of a backup an hour: what is left is what was promised.
+// TestRetention simulates a year of hourly backups: the promised ones remain.
 func TestRetention(t *testing.T) {
 	keep := Retention{Hours: 48, Days: 30, Weeks: 12}
 	var files []Backup

@@ -15,7 +15,7 @@ import (
 type Store struct {
 	Place    Place
 	Identity seal.Identity
-	// Open returns the ledger that a backup holds. Only at the end of it is it known to be whole.
+	// Open returns the ledger in a backup. Its integrity is known only after it is read to the end.
 	Open func(io.Reader) (io.Reader, error)
 	// KeysOf returns the ids of the keys that a backup needs.
 	KeysOf func(io.Reader) ([]string, error)
@@ -30,7 +30,7 @@ func (s *Store) List(ctx context.Context) ([]Backup, error) {
 	return backupsIn(names, s.Identity.Region), nil
 }
 
-// Read gives read the ledger that a backup holds. What it made of that is good if there is no error.
+// Read passes the ledger in a backup to read. The caller may use the result only if there is no error.
 func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) error) error {
 	file, err := s.Place.Open(ctx, name)
 	if err != nil {
@@ -58,10 +58,10 @@ func (s *Store) Keys(ctx context.Context, name string) ([]string, error) {
 	return s.KeysOf(file)
 }
 
-// Take writes a backup. A Close without an error says that it is good.
+// Take writes a backup. It is valid if Close returns no error.
 type Take func(ctx context.Context, to io.WriteCloser) error
 
-// Add makes a backup and proves it. One that is no good does not stay.
+// Add creates a backup and verifies it. An invalid one is deleted.
 func (s *Store) Add(ctx context.Context, now time.Time, take Take) (Backup, error) {
 	if err := claim(ctx, s.Place, s.Identity); err != nil {
 		return Backup{}, err
@@ -90,7 +90,7 @@ func has(files []Backup, at time.Time) bool {
 	return slices.ContainsFunc(files, func(b Backup) bool { return b.At.Unix() == at.Unix() })
 }
 
-// proving is a backup that is good once it was read again.
+// proving is a backup that is valid once it has been read back.
 type proving struct {
 	File
 	prove, drop func() error
@@ -107,7 +107,7 @@ func (p proving) Close() error {
 	return nil
 }
 
-// prove reads a backup to its end, where alone it is known to be whole.
+// prove reads a backup to its end, which verifies that it is complete.
 func (s *Store) prove(ctx context.Context, b Backup) error {
 	if err := s.Read(ctx, b.Name, func(io.Reader) error { return nil }); err != nil {
 		return fmt.Errorf("read it again: %w", err)

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Finder finds brands as this node knows them. Where it knows nothing, a page or a mail has the region's: none fails for its looks.
+// Finder looks up brands in this node's view. If it finds none, the region's brand is used: no page or mail fails because of its brand.
 type Finder struct {
 	Viewer state.Viewer
 	Region func() *ui.Brand // as it is at the time

@@ -58,7 +58,7 @@ func (s Service) delete(ctx context.Context, at api.At, _ api.None) (api.None, e
 	return api.None{}, err
 }
 
-// put replaces the brand with what change makes of it.
+// put replaces the brand with the result of change.
 func (s Service) put(ctx context.Context, at api.At, change func(*directory.Brand) (directory.BrandFields, error)) (api.Brand, error) {
 	var next directory.Brand
 	err := ledger.UntilFresh(func() error {
@@ -78,7 +78,7 @@ func (s Service) put(ctx context.Context, at api.At, change func(*directory.Bran
 	return show(&next), err
 }
 
-// fileOf decodes a logo. The type that a data URL names does not count: the content says what it is.
+// fileOf decodes a logo. It ignores the media type of a data URL: the content determines the format.
 func fileOf(logo string) (string, error) {
 	if _, encoded, found := strings.Cut(logo, ";base64,"); found && strings.HasPrefix(logo, "data:") {
 		logo = encoded
@@ -90,7 +90,7 @@ func fileOf(logo string) (string, error) {
 	return string(file), nil
 }
 
-// check refuses what pages could not show.
+// check refuses a brand that pages could not show.
 func check(c ui.Choices) error {
 	_, err := ui.NewBrand(c)
 	if err == nil && c.Logo != "" {

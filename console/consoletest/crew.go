@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// Crew is a region of nodes that are names in a list: a console.Operator without a cluster. Its backups are in clear.
+// Crew is a console.Operator without a cluster: its nodes are names in a list. Its backups are not encrypted.
 type Crew struct {
 	mu      sync.Mutex
 	members []directory.Member // guarded by mu
@@ -87,7 +87,7 @@ func (c *Crew) Remove(_ context.Context, id, _ string) error {
 	return nil
 }
 
-// Backup implements console.Operator. A fault comes when half is written.
+// Backup implements console.Operator. An injected error occurs halfway through.
 func (c *Crew) Backup(w io.Writer, view *state.View) error {
 	if err := view.Snapshot(w); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (c *Crew) Backup(w io.Writer, view *state.View) error {
 	return c.fault
 }
 
-// Describe implements console.Operator: names have nothing to tell.
+// Describe implements console.Operator: a crew has nothing to report.
 func (c *Crew) Describe(context.Context, directory.Member, int) ([]byte, error) {
 	return []byte("{}"), nil
 }

@@ -42,7 +42,7 @@ func (i *Issuer) Set(member string, value any) {
 	i.document[member] = value
 }
 
-// Redirect makes the issuer send everybody who asks elsewhere.
+// Redirect makes the issuer redirect all requests.
 func (i *Issuer) Redirect(target string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()

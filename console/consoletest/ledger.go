@@ -9,7 +9,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Identity is whose ledger it is.
+// Identity is the region and cluster of the ledger.
 var Identity = seal.Identity{Region: "us", Cluster: "cluster-1", Node: "us-1"}
 
 // NewLedger makes an empty ledger at the newest level.

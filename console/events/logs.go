@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Logs come into a feed when they are read. Their rows have places behind all events of the same seq.
+// Log rows are merged into a feed when it is read. Their positions come after all events of the same seq.
 const (
 	placeRegion  = 1 << 29
 	placeAudit   = 1 << 30
@@ -26,7 +26,7 @@ const (
 	typeRefusal = "sign-in.refused"
 )
 
-// firstAfter collects the first events after a place, in order, of however many logs.
+// firstAfter collects the first events after a position, in order, from any number of logs.
 type firstAfter struct {
 	after  directory.EventPosition
 	size   int
@@ -58,7 +58,7 @@ func (f *firstAfter) takeAllLogs(view *state.View) {
 	f.take(each(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
 	for o := range view.Organizations() {
 		seq := f.after.Seq
-		if move := view.Move(o.Record().ID); move.State == directory.MoveArrived { // earlier rows have the places of another cluster
+		if move := view.Move(o.Record().ID); move.State == directory.MoveArrived { // earlier rows have positions of another cluster
 			seq = max(seq, move.Version)
 		}
 		f.takeLogs(o, seq)
@@ -97,8 +97,8 @@ func placed(of *directory.Organization, place directory.EventPosition, event api
 	return Placed{Event: event, Place: place}
 }
 
-// logRow reports whether the place is that of a row that an organization's log still has. Without an organization it only has to be one that
-// the region has passed: whole logs go with their organizations.
+// logRow reports whether a position belongs to a row that is still in an organization's log. Without an organization, any past position is
+// accepted, because a log is deleted with its organization.
 func logRow(view *state.View, o *state.Organization, at directory.EventPosition) bool {
 	if at.Ordinal < placeRegion || o == nil {
 		return at.Ordinal >= placeRegion && at.Seq <= view.Seq()

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// news tells those who wait that the ledger has moved on. One goroutine watches for all of them, and only while somebody waits.
+// news wakes waiting readers when the ledger advances. One goroutine watches for all of them, and only while a reader waits.
 type news struct {
 	viewer state.Viewer
 
@@ -17,7 +17,7 @@ type news struct {
 	seq      uint64
 	came     chan struct{} // closed and replaced when seq rises
 	watching bool
-	over     chan struct{} // closed when nobody may wait any more
+	over     chan struct{} // closed when the service stops
 }
 
 // wait returns true once there is something after seq, and false when the time is over or the caller has gone.
@@ -58,7 +58,7 @@ func (n *news) wait(ctx context.Context, seq uint64, atMost time.Duration) bool 
 	return true
 }
 
-// pause gathers what comes in quick succession, so that many who wait do not wake for each command.
+// pause batches changes in quick succession, so that many waiting readers do not wake for each command.
 const pause = 20 * time.Millisecond
 
 func (n *news) watch(seq uint64) {

@@ -32,7 +32,7 @@ func New(viewer state.Viewer) *Service {
 	return &Service{viewer: viewer, news: news{viewer: viewer, over: over}, stop: sync.OnceFunc(func() { close(over) })}
 }
 
-// Operations lists those of the API that the service runs, for each organization and for the region.
+// Operations lists the API operations that the service runs, for each organization and for the region.
 func (s *Service) Operations() (all []api.Bound) {
 	for _, do := range []api.EventOperations{api.Do.EventOperations, api.Do.Region.EventOperations} {
 		all = append(all, api.Bind(do.ListEvents, s.List), api.Bind(do.GetSnapshot, s.getSnapshot), api.Bind(do.GetEventSource, s.getSource))
@@ -40,7 +40,7 @@ func (s *Service) Operations() (all []api.Bound) {
 	return all
 }
 
-// Stop lets nobody wait any more, so that a node can stop which many ask for news.
+// Stop ends all waits, so that long polls do not keep a node from stopping.
 func (s *Service) Stop() { s.stop() }
 
 // Stopped reports whether Stop was called.
@@ -55,14 +55,14 @@ func (s *Service) Stopped() bool {
 
 const defaultSize = 200
 
-// Placed is an event with its place in the feed.
+// Placed is an event with its position in the feed.
 type Placed struct {
 	api.Event
 	Place directory.EventPosition
 	Kind  directory.EventKind
 }
 
-// Page is what comes after a place in the feed.
+// Page holds the events after a position in the feed.
 type Page struct {
 	Events []Placed
 	Next   directory.EventPosition // from where to go on
@@ -70,8 +70,8 @@ type Page struct {
 	View   *state.View             // that was read
 }
 
-// List returns the events after one: of an organization, or without one of the whole region. Errors: KindInvalid; KindGone when some of them
-// are not kept any more, and a snapshot has to be read.
+// List returns the events after a given one, of an organization or of the whole region. Errors: KindInvalid; KindGone if some of them have
+// expired, and the caller must read a snapshot.
 func (s *Service) List(ctx context.Context, at api.At, in api.EventQuery) (api.Events, error) {
 	after, err := s.Place(ctx, at, in.After)
 	if in.Last > 0 {
@@ -92,10 +92,10 @@ const rightLogs = "logs:read"
 // Words in place of an event's id.
 const (
 	latest = "latest" // the newest event
-	oldest = "oldest" // what is before the first one that is kept
+	oldest = "oldest" // the position before the oldest event that is kept
 )
 
-// Place finds the place that an id stands for. Errors: KindInvalid.
+// Place returns the position that an id stands for. Errors: KindInvalid.
 func (s *Service) Place(ctx context.Context, at api.At, id string) (directory.EventPosition, error) {
 	switch id {
 	case latest:
@@ -106,7 +106,7 @@ func (s *Service) Place(ctx context.Context, at api.At, id string) (directory.Ev
 	return ParseCursor(id)
 }
 
-// end returns the place before the last n events.
+// end returns the position before the last n events.
 func (s *Service) end(ctx context.Context, at api.At, n int) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -119,14 +119,14 @@ func (s *Service) end(ctx context.Context, at api.At, n int) (directory.EventPos
 	return feed.EventsBefore(n), nil
 }
 
-// Want says which events somebody wants.
+// Want selects events.
 type Want struct {
 	Size int           // at most so many
 	Logs bool          // also rows of the logs
-	Wait time.Duration // for one, if there is none
+	Wait time.Duration // for an event, if there is none
 }
 
-// After returns events after a place. Errors as of List.
+// After returns the events after a position. Errors: see List.
 func (s *Service) After(ctx context.Context, at api.At, after directory.EventPosition, want Want) (Page, error) {
 	end := time.Now().Add(want.Wait)
 	for fresh := state.Confirmed(); ; fresh = state.Local() {
@@ -148,8 +148,8 @@ func (s *Service) getSnapshot(_ context.Context, at api.At, _ api.None) (api.Dow
 	}}, nil
 }
 
-// Snapshot gives an organization, or without one the whole region, as the events that would make it, and at last one of type snapshot.end whose
-// id is where the feed goes on.
+// Snapshot yields an organization, or the whole region, as the events that would create it. The last event has the type snapshot.end, and its
+// id is the position from which to read the feed.
 func (s *Service) Snapshot(ctx context.Context, at api.At, give func(api.Event) error) error {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -195,8 +195,8 @@ func Cursor(p directory.EventPosition) string {
 	return directory.Pair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// EarlyID names the copy of an event that is told before its turn, to somebody who has all events up to a place. It is not the event's id, which
-// would make the event itself a repetition; whoever goes on from it misses nothing, because it stands for that place.
+// EarlyID returns the id of an event's early copy, for a receiver that has all events up to a position. With the event's own id, the receiver
+// would later drop the event as a duplicate. The id stands for that position, so a reader that continues from it misses nothing.
 func EarlyID(upTo, event directory.EventPosition) string { return Cursor(upTo) + early + Cursor(event) }
 
 const early = "~"
@@ -247,12 +247,12 @@ func pageOf(view *state.View, at api.At, after directory.EventPosition, want Wan
 	return page, nil
 }
 
-// Wait waits until the ledger has moved on from a seq, at most so long.
+// Wait waits until the ledger has passed a seq, or until the timeout.
 func (s *Service) Wait(ctx context.Context, seq uint64, atMost time.Duration) {
 	s.news.wait(ctx, seq, atMost)
 }
 
-// Lost returns up to where events are not kept any more.
+// Lost returns the position up to which events have expired.
 func (s *Service) Lost(ctx context.Context, at api.At) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -52,7 +52,7 @@ func TestList_afterARestoration(t *testing.T) {
 	}
 }
 
-// Who follows the whole region hears of an organization's end, and misses nothing because of it.
+// A reader of the region's feed learns that an organization was deleted, and misses no other events.
 func TestList_organizationDeleted(t *testing.T) {
 	l := consoletest.NewLedger(t)
 	s := events.New(l)

@@ -14,7 +14,7 @@ var sources = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// unfold makes events of rows, one for each person that a row tells of, from the first after a position. People have the listed attributes.
+// unfold expands rows into events, one for each person in a row, starting after a position. People have the listed attributes.
 func unfold(view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition) iter.Seq[Placed] {
 	return func(yield func(Placed) bool) {
 		for row := range rows {

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// getSource also answers for an organization that is gone: a 404 would not tell a copy that has to be deleted from a key for another one.
-// Errors: KindUnavailable, also while some nodes would leave out of events what this release tells.
+// getSource also answers for a deleted organization: with a 404, a client could not tell whether to delete its copy or whether its key is
+// for another organization. Errors: KindUnavailable, also while some nodes would omit fields of this release from events.
 func (s *Service) getSource(ctx context.Context, at api.At, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

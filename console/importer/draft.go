@@ -44,7 +44,7 @@ func (d *Draft) take(org directory.OrganizationID, step command.Payload) (comman
 	return result, result.Err()
 }
 
-// forgetVersion lets a step expect no version that an earlier step of the draft gave: the ledger will give another one.
+// forgetVersion drops an expected version that an earlier step of the draft produced: the real ledger will assign another one.
 func (d *Draft) forgetVersion(step command.Payload) {
 	var expected *uint64
 	switch step := step.(type) {
@@ -58,7 +58,8 @@ func (d *Draft) forgetVersion(step command.Payload) {
 	}
 }
 
-// Row has a function take the steps of one row, and says what came of it. A refusal takes all of them back; any other error is returned.
+// Row runs a function that takes the steps of one row, and returns the outcome. A refusal rolls all of them back; any other error is
+// returned.
 func (d *Draft) Row(take func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
 	before := *d
 	var row api.ImportOutcome
@@ -106,7 +107,7 @@ func together(steps []command.Payload) int {
 	return len(steps)
 }
 
-// alone reports whether a step is worth a row of its own in the audit log.
+// alone reports whether a step gets its own row in the audit log.
 func alone(step command.Payload) bool {
 	switch step := step.(type) {
 	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken, *command.PutSCIMPath:

@@ -18,7 +18,7 @@ type Resources interface {
 	ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, leftOut []string, err error)
 }
 
-// Part takes the teams and people of one request into a draft.
+// Part imports the teams and people of one request into a draft.
 type Part struct {
 	Draft        *Draft
 	Organization directory.OrganizationID
@@ -26,12 +26,12 @@ type Part struct {
 	NewID        func() string
 
 	dryRun  bool
-	begun   bool            // the identity provider calls here already, so it knows better than any file
+	begun   bool            // the identity provider already provisions here, so files may be out of date
 	teams   []team          // by their position in the request
 	deleted map[string]bool // the names and addresses of deleted users
 }
 
-// Take takes the rows of a request, and fills in what became of them.
+// Take imports the rows of a request, and fills in their outcomes.
 func (p *Part) Take(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
 	p.dryRun, p.teams, p.deleted = in.DryRun, make([]team, len(in.Teams)), make(map[string]bool)
 	for token := range p.now().Tokens() {
@@ -73,7 +73,7 @@ func (p *Part) must(step command.Payload) error {
 	return err
 }
 
-// may takes a step that a row comes without if it is refused.
+// may takes an optional step: if it is refused, the row is imported without it.
 func (p *Part) may(step command.Payload, row *api.ImportOutcome, what string) {
 	if refusal, refused := errors.AsType[*directory.Error](p.must(step)); refused {
 		note(row, "without %s: %s", what, refusal.Detail)

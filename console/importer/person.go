@@ -50,7 +50,7 @@ func (p *Part) person(in *api.ImportPerson, row *api.ImportOutcome) error {
 	return nil
 }
 
-// find finds who is here already: by one of the row's ids, else by name or address. nil: nobody.
+// find returns the existing user for a row, by one of its ids, else by name or address; nil if there is none.
 func (p *Part) find(a *arrival) (*directory.User, error) {
 	o := p.now()
 	provisioned, _ := o.BySCIMID(false, a.SCIMID)
@@ -81,7 +81,7 @@ func (p *Part) find(a *arrival) (*directory.User, error) {
 	return nil, nil
 }
 
-// agrees refuses a row that has one person's id and another one's name or address: nobody can tell who is to get its roles.
+// agrees refuses a row with one person's id and another one's name or address: it is unclear who should get its roles.
 func (p *Part) agrees(user *directory.User, a *arrival) error {
 	o := p.now()
 	other, taken := o.UserByName(a.UserNameKey)
@@ -97,7 +97,7 @@ func (p *Part) agrees(user *directory.User, a *arrival) error {
 	return nil
 }
 
-// derivedID is the same for a row in each run, so that who was erased does not come again. Empty: the row has no id to derive it from.
+// derivedID is the same for a row in each run, so that an erased person is not imported again. It is empty if the row has no id.
 func (p *Part) derivedID(a *arrival) directory.ResourceID {
 	switch {
 	case a.ReferenceID != "":
@@ -110,7 +110,7 @@ func (p *Part) derivedID(a *arrival) directory.ResourceID {
 
 var uuid = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// newID is the row's own id where applications can get that as sub: no two people of a region have the same.
+// newID is the row's own id if that can serve as sub, which must be unique in the region.
 func (p *Part) newID(a *arrival) directory.ResourceID {
 	own := directory.ResourceID(a.ID)
 	free := uuid.MatchString(a.ID)
@@ -146,7 +146,7 @@ func (p *Part) create(a *arrival) (*directory.User, error) {
 	return user, err
 }
 
-// handOver makes a user the identity provider's, by the id that it knows.
+// handOver hands a user over to the identity provider, with the id that the provider knows.
 func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, error) {
 	switch {
 	case user.Source == directory.SourceSCIM || p.now().SCIMID(user.ID) == a.SCIMID: // or an owner has taken them from it since
@@ -163,7 +163,7 @@ func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, erro
 	return user, p.identify(user.ID, a.SCIMID)
 }
 
-// compare tells where a person here differs from their row in what matters for access.
+// compare reports differences between an existing person and their row that affect access.
 func compare(user *directory.User, a *arrival, row *api.ImportOutcome) {
 	if a.ID != "" && a.ID != string(user.ID) {
 		note(row, "applications get a new sub: the id is no UUID, another organization has it, or the person was here before")
@@ -201,7 +201,7 @@ func (p *Part) giveRoles(user *directory.User, roles []string, row *api.ImportOu
 	}
 }
 
-// give gives something by hand, unless the person has it or a higher role in its place.
+// give makes a manual assignment, unless the person already has it or a higher role.
 func (p *Part) give(user *directory.User, grant command.Grant, row *api.ImportOutcome, what string) {
 	old, has := p.now().Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role})
 	if !has || old.Role.Rank() < grant.Role.Rank() {
@@ -225,7 +225,7 @@ func (p *Part) link(user *directory.User, accounts []api.ImportAccount, row *api
 	}
 }
 
-// Connection finds an organization's connection by its client, and by its issuer as people write that down.
+// Connection finds an organization's connection by client id and issuer, in any usual spelling of the issuer.
 func Connection(o *state.Organization, issuer, clientID string) (*directory.Connection, bool) {
 	for connection := range o.Connections() {
 		if _, err := directory.AdoptIssuer(issuer, connection.Issuer); err == nil && connection.ClientID == clientID {

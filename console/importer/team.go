@@ -9,10 +9,10 @@ import (
 	"domicile/internal/api"
 )
 
-// team is what a row of the request's teams stands for here. Both are empty where it was refused.
+// team is the team and group that a row of the request maps to. Both are empty if the row was refused.
 type team struct {
 	id    directory.TeamID
-	group directory.ResourceID // empty: it is no group of the identity provider's
+	group directory.ResourceID // empty: not a group of the identity provider
 }
 
 func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
@@ -46,7 +46,7 @@ func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
 	return found, nil
 }
 
-// noteTwins tells where a group's team stands beside one of its name that was made by hand. The provider cannot take anybody out of that one.
+// noteTwins reports a group's team that has the same name as a manually created team. The provider cannot remove members from that one.
 func (p *Part) noteTwins(id directory.TeamID, row *api.ImportOutcome) bool {
 	own, _ := access.Find(p.now(), id)
 	if !own.Twin {
@@ -70,8 +70,8 @@ func (p *Part) noteTwins(id directory.TeamID, row *api.ImportOutcome) bool {
 	return twins
 }
 
-// present stands for a team that is here. Where the identity provider's group makes it, the provider's people are in it by that group:
-// a place by hand would outlast their removal.
+// present returns an existing team. If it comes from a group, provisioned people join through that group: a manual assignment would
+// outlast their removal.
 func present(t access.Team) team {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return team{id: t.ID, group: t.Group.ID}

@@ -16,31 +16,30 @@ import (
 	"domicile/internal/mail"
 )
 
-// When owners are told that requests of their identity provider failed.
+// Timing of the mails to owners about failed requests of their identity provider.
 const (
-	gathering    = time.Minute      // from the first failure to the mail, so that one mistake with many consequences is one mail
+	gathering    = time.Minute      // from the first failure to the mail, so that a burst of failures is one mail
 	betweenMails = time.Hour        // from one mail to the next
 	refusedMax   = 24 * time.Hour   // between tries, while the mail server refuses the owner's address
-	troubleMin   = 20 * time.Second // between tries, while the mail server is in trouble
+	troubleMin   = 20 * time.Second // between tries, while the mail server fails
 	troubleMax   = 10 * time.Minute
 )
 
-// failureMails tells the owners of organizations about failures in their sync log. A mail goes out before the ledger hears
-// of it, so none is lost with a leader; a leader that fails in between leaves one mail that the next one sends again, with
-// the same Message-ID.
+// failureMails notifies owners of failures in their sync log. A mail is sent before it is recorded in the ledger, so none is lost with
+// a leader. If the leader fails in between, the next one sends the mail again, with the same Message-ID.
 type failureMails struct {
 	Deps
-	pending map[directory.OrganizationID]*pending // each mail under way has one of them for itself
+	pending map[directory.OrganizationID]*pending // each is used by one mail at a time
 
 	mu     sync.Mutex    // guards what follows
-	resume time.Time     // nothing is sent before: the mail server was in trouble
+	resume time.Time     // nothing is sent before this time, after a failure of the mail server
 	wait   time.Duration // that was waited for it
 }
 
-// pending is an organization with failures that its owners do not know of.
+// pending is an organization with failures that were not reported yet.
 type pending struct {
 	backoff
-	told uint64 // failures that a mail told of, as long as the ledger does not know it
+	told uint64 // failures that were mailed, but not yet recorded in the ledger
 	done bool   // the ledger knows
 }
 
@@ -49,11 +48,11 @@ func (f *failureMails) run(ctx context.Context) error {
 	if f.paused() {
 		return nil
 	}
-	view, err := f.Viewer.View(ctx, state.Confirmed()) // what another leader told counts
+	view, err := f.Viewer.View(ctx, state.Confirmed()) // must include the mails of earlier leaders
 	if err != nil {
 		return fmt.Errorf("look for failures to tell of: %w", err)
 	}
-	var mails errgroup.Group // a mail server may take ten minutes for one: the next owner does not wait for that
+	var mails errgroup.Group // a mail server may take ten minutes for a mail, which must not delay the next owner
 	mails.SetLimit(queueWorkers)
 	for _, o := range f.due(view, f.Now()) {
 		p := f.pending[o.Record().ID]
@@ -73,20 +72,20 @@ func (f *failureMails) paused() bool {
 	return f.Now().Before(f.resume)
 }
 
-// server notes how the mail server is: in trouble, or well.
+// server records whether the mail server works.
 func (f *failureMails) server(trouble bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := f.Now()
 	if !trouble {
 		f.wait = 0
-	} else if !now.Before(f.resume) { // those that failed together are one trouble
+	} else if !now.Before(f.resume) { // simultaneous failures count once
 		f.wait = min(max(2*f.wait, troubleMin), troubleMax)
 		f.resume = now.Add(f.wait)
 	}
 }
 
-// due returns the organizations whose owners are to be told now, and forgets those that have nothing to tell of.
+// due returns the organizations whose mail is due, and forgets those with nothing to report.
 func (f *failureMails) due(view *state.View, now time.Time) []*state.Organization {
 	var due []*state.Organization
 	next := make(map[directory.OrganizationID]*pending)
@@ -108,7 +107,7 @@ func (f *failureMails) due(view *state.View, now time.Time) []*state.Organizatio
 	return due
 }
 
-// firstDue is when failures that were just seen are told of.
+// firstDue returns when new failures are reported.
 func firstDue(counts directory.SyncCounts, now time.Time) time.Time {
 	due := now.Add(gathering)
 	if counts.NotifiedAt == 0 {
@@ -124,7 +123,7 @@ func firstDue(counts directory.SyncCounts, now time.Time) time.Time {
 	return due
 }
 
-// tell sends the mail of one organization and marks it in the ledger. An error means that others could not be told either.
+// tell sends one organization's mail and records it in the ledger. An error means that other mails would fail too.
 func (f *failureMails) tell(ctx context.Context, o *state.Organization, p *pending) error {
 	org, counts := o.Record().ID, o.SyncCounts()
 	if p.told == 0 {
@@ -155,7 +154,7 @@ func (f *failureMails) tell(ctx context.Context, o *state.Organization, p *pendi
 	return nil
 }
 
-// putOff tries an organization again later, and later from time to time.
+// putOff retries an organization later, with growing pauses.
 func (f *failureMails) putOff(ctx context.Context, org directory.OrganizationID, p *pending, least, most time.Duration, err error) {
 	p.later(f.Now(), least, most)
 	f.Logger.LogAttrs(ctx, slog.LevelWarn, "owners could not be told of failures",

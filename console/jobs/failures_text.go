@@ -40,7 +40,7 @@ func (t teller) failureLetter(o *state.Organization) mail.Letter {
 	return letter
 }
 
-// newestFailures returns the newest of the failures that were not told of, newest first.
+// newestFailures returns the newest unreported failures, newest first.
 func newestFailures(o *state.Organization, untold uint64) []*directory.SyncRow {
 	var rows []*directory.SyncRow
 	for row := range o.SyncLog() {
@@ -54,7 +54,7 @@ func newestFailures(o *state.Organization, untold uint64) []*directory.SyncRow {
 	return rows
 }
 
-// asked says what a request wanted.
+// asked describes a request.
 func (t teller) asked(row *directory.SyncRow) string {
 	about := cmp.Or(row.Name, string(row.ID), row.Resource)
 	if about == "" {
@@ -78,7 +78,7 @@ type advice struct {
 	text     string
 }
 
-// advices are looked at from the top; the first that fits is given.
+// advices are checked in order; the first match is used.
 var advices = [...]advice{
 	{409, "", "Somebody else in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider."},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
@@ -96,7 +96,7 @@ var advices = [...]advice{
 	{400, "", "The identity provider sent an invalid request. See the sync log, and contact its vendor or the operator of the service."},
 }
 
-// ourFault is what to do about what went wrong on our side.
+// ourFault is the advice for an error on our side.
 const ourFault = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
 
 func adviceFor(row *directory.SyncRow) string {

@@ -37,7 +37,7 @@ var kindNames = [...]string{
 	directory.MessageMove:              "move",
 }
 
-// kindDomainLost is of those about domains the one that alerts look for.
+// kindDomainLost is the kind of domain message that alerts match.
 const kindDomainLost = "domain_lost"
 
 // kindOf names the kind of a message, with a word of messageKinds.
@@ -68,7 +68,7 @@ func addressOf(region directory.Region) string {
 	return region.URL
 }
 
-// letters returns the mails about a message, one to each address; none where there is nobody to tell.
+// letters returns the mails for a message, one for each recipient.
 func (t teller) letters(view *state.View, m *directory.Message) []mail.Letter {
 	if m.Organization == "" {
 		return t.ofRegion(m)
@@ -121,8 +121,8 @@ func (t teller) letters(view *state.View, m *directory.Message) []mail.Letter {
 	return letters
 }
 
-// ofRegion returns the mails about the region itself, one to each operator: that a webhook of its own is stopped. Of one that refuses events an
-// alert tells.
+// ofRegion returns the mails about the region itself, one for each operator: that one of its webhooks was stopped. A webhook that only fails is
+// reported by an alert.
 func (t teller) ofRegion(m *directory.Message) (letters []mail.Letter) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
@@ -141,10 +141,10 @@ func (t teller) ofRegion(m *directory.Message) (letters []mail.Letter) {
 	return letters
 }
 
-// maxOwners bounds how many are told.
+// maxOwners limits how many owners get a mail.
 const maxOwners = 10
 
-// ownersOf returns the addresses at which owners are told: the root user's or, without one, those of people with the role.
+// ownersOf returns the owners' addresses: the root user's or, without one, those of the people with the role.
 func ownersOf(o *state.Organization, now directory.Time) (addresses []string) {
 	if root := o.Record().RootEmail; root != "" {
 		return []string{root}
@@ -207,7 +207,7 @@ func (t teller) facts(o *state.Organization, m *directory.Message, n *notice) []
 	return facts
 }
 
-// causeOf says what took the most of a loss away.
+// causeOf names the main cause of a loss.
 func causeOf(o *state.Organization, m *directory.Message) (text string, values []any) {
 	seq, err := strconv.ParseUint(m.Subject, 10, 64)
 	loss, ok := o.Loss(seq)
@@ -238,7 +238,7 @@ func (t teller) readable(m *directory.Message) string {
 	return strings.Join(changes, ", ")
 }
 
-// issuerOf is the identity provider that a message is about, as far as that is still there.
+// issuerOf returns the identity provider that a message is about, if it still exists.
 func (t teller) issuerOf(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer
@@ -249,7 +249,7 @@ func (t teller) issuerOf(o *state.Organization, m *directory.Message) string {
 	return t.Text("an identity provider")
 }
 
-// noteOf is what the reviewer said with the step that a message tells of.
+// noteOf returns the reviewer's note for the step that a message is about.
 func noteOf(o *state.Organization, m *directory.Message) string {
 	if org := o.Record(); m.Kind == directory.MessageDirectorySync && m.At == org.SCIMSince {
 		return org.SCIMNote

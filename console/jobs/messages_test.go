@@ -175,7 +175,7 @@ func TestLetters_besidesTheOwner(t *testing.T) {
 	}
 }
 
-// Whoever did something themselves hears nothing of it, or reads a confirmation; others hear of it.
+// The person who made a change gets no mail, or a confirmation; the others get a notice.
 func TestLetters_ownDoing(t *testing.T) {
 	w := newWorld(t)
 	w.organization("acme", "rosa@acme.example")
@@ -284,7 +284,7 @@ func TestNotices_complete(t *testing.T) {
 	}
 }
 
-// What the mails lead to is there, and open to those who read them.
+// The pages that mails link to exist, and their recipients can open them.
 func TestNotices_leadToPages(t *testing.T) {
 	pathsOf := func(may api.Caller) []string {
 		paths := []string{reviews.path}

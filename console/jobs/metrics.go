@@ -24,12 +24,12 @@ const (
 	kindSyncFailures = "sync_failures"
 
 	outcomeSent    = "sent"
-	outcomeRefused = "refused" // by the mail server, for good: mostly an address that is not there
-	outcomeFailed  = "failed"  // the receiver could not be reached, or wants us to come back
+	outcomeRefused = "refused" // permanently, by the mail server: usually an unknown address
+	outcomeFailed  = "failed"  // the receiver is unreachable, or asks for a retry
 
 	outcomeDelivered = "delivered"
 	outcomeGivenUp   = "given_up" // refused once too often
-	outcomeNotSent   = "not_sent" // there is nobody to tell, or no way to
+	outcomeNotSent   = "not_sent" // there is no recipient, or no way to reach one
 )
 
 // NewMetrics registers the metrics of the package.
@@ -53,7 +53,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// zero makes every series of mails and messages that there can be, so that an alert on an increase sees the first one too.
+// zero initializes every series of mails and messages, so that an alert on an increase also sees the first one.
 func (m *Metrics) zero() {
 	for _, kind := range append(messageKinds(), kindSyncFailures) {
 		for _, outcome := range []string{outcomeSent, outcomeRefused, outcomeFailed} {
@@ -89,7 +89,7 @@ func outcomeOf(err error) string {
 	return outcomeFailed
 }
 
-// Gauges measures what waits in the ledger for the jobs. It looks at each scrape, on whichever node.
+// Gauges measures the messages that wait in the ledger. Every node reads them at each scrape.
 type Gauges struct {
 	viewer state.Viewer
 	now    func() time.Time
@@ -120,7 +120,7 @@ func (g *Gauges) Describe(descriptions chan<- *prometheus.Desc) {
 	descriptions <- g.refused
 }
 
-// Collect implements prometheus.Collector. A node that has nothing to show shows nothing.
+// Collect implements prometheus.Collector. A node without data exports nothing.
 func (g *Gauges) Collect(metrics chan<- prometheus.Metric) {
 	view, err := g.viewer.View(context.Background(), state.Local())
 	if err != nil {

@@ -6,16 +6,16 @@ import (
 	"domicile/fsm/directory"
 )
 
-// notice is what people read about a kind of message, in English, as of the catalogue of texts. {organization} is its name, {subject} and
-// {detail} are the message's, and {issuer} is the identity provider of the connection or request that it is about.
+// notice is the English text for a kind of message, as in the catalogue of texts. {organization} is the organization's name, {subject}
+// and {detail} come from the message, and {issuer} is the identity provider of its connection or request.
 type notice struct {
 	kind     directory.MessageKind
-	detail   string // of the messages that it fits; empty: of all
+	detail   string // of the messages that it matches; empty: all
 	to       audience
 	subject  string
 	happened string
 	advice   string // to the owner, or to operators
-	own      string // what somebody reads, in place of both, who did it themselves; empty: they get no mail
+	own      string // replaces both for the person who made the change; empty: they get no mail
 	changed  bool   // the detail lists what changed
 	page     place  // for the owner, or for operators
 }
@@ -37,7 +37,7 @@ var (
 	emergency     = place{"/login/emergency", "Sign in with emergency access"}
 )
 
-// audience returns the addresses that a message concerns, as they come.
+// audience returns the recipients of a message, in order.
 type audience func(t teller, org *directory.Organization, e *directory.Message) []string
 
 func operators(t teller, _ *directory.Organization, _ *directory.Message) []string {
@@ -52,7 +52,7 @@ func ownerAndOperators(t teller, org *directory.Organization, _ *directory.Messa
 	return append([]string{org.RootEmail}, t.operators...)
 }
 
-// keepers are the owner and those who may sign in when the identity provider fails, or could before the list changed.
+// keepers are the owner and the break-glass addresses, including those just removed from the list.
 func keepers(_ teller, org *directory.Organization, m *directory.Message) []string {
 	to := append([]string{org.RootEmail}, org.BreakGlass...)
 	if m.Kind == directory.MessageBreakGlassList {
@@ -61,12 +61,12 @@ func keepers(_ teller, org *directory.Organization, m *directory.Message) []stri
 	return to
 }
 
-// holder is whose credentials they are, and the owner.
+// holder is the person whose credentials changed, and the owner.
 func holder(_ teller, org *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject, org.RootEmail}
 }
 
-// formerly is whose address it was.
+// formerly is the previous address.
 func formerly(_ teller, _ *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject}
 }
@@ -79,10 +79,10 @@ const (
 	whyOther     = "You received this mail because this address is, or was, used to sign in to {organization}."
 )
 
-// tellOwner is the advice to those who can change nothing themselves.
+// tellOwner is the advice for recipients who cannot change anything themselves.
 const tellOwner = "If you did not expect this, tell the owner of {organization} at once."
 
-// notices are looked at from the top; the first that fits is sent.
+// notices are checked in order; the first match is sent.
 var notices = [...]notice{
 	{
 		kind: directory.MessageConnectionRequest, detail: "submitted", to: operators, page: reviews,
@@ -235,7 +235,7 @@ var notices = [...]notice{
 	},
 }
 
-// changeWords are what the ledger calls changes, for people.
+// changeWords are the readable names of the ledger's changes.
 var changeWords = map[string]string{
 	"created":                 "New connection",
 	"deleted":                 "Deleted",

@@ -18,19 +18,18 @@ import (
 
 // How messages are delivered.
 const (
-	outboxPause  = time.Second      // between looks at what waits
+	outboxPause  = time.Second      // between polls for waiting messages
 	queueWorkers = 4                // deliveries to one receiver at once
-	againMin     = time.Second      // between tries, while a receiver is in trouble
+	againMin     = time.Second      // between tries, while a receiver fails
 	againMax     = 10 * time.Minute // likewise
 	refusedTries = 3                // until a mail that the mail server refuses is given up: at once, after 1 h and 2 h more
 )
 
-// LogoutPatience is how long an application has to take a logout; one that was asleep has to start first.
+// LogoutPatience is how long an application has to accept a logout; one that was scaled to zero has to start first.
 const LogoutPatience = time.Minute
 
-// outbox delivers the messages of the ledger, each at least once, and acknowledges them afterwards. Each receiver has a queue of
-// its own, so that a slow one keeps nobody else waiting. Tries and pauses are remembered here only: another leader begins
-// anew.
+// outbox delivers the messages of the ledger, each at least once, and acknowledges them afterwards. Each receiver has its own queue, so
+// that a slow one delays no others. Retry state is kept in memory only: a new leader starts over.
 type outbox struct {
 	Deps
 	work sync.WaitGroup // deliveries under way
@@ -56,8 +55,8 @@ type delivery struct {
 	phase phase
 	backoff
 	refusals int
-	told     []string // addresses whose mail was taken
-	resting  []string // addresses that are left alone until those that were put off have their mail
+	told     []string // addresses whose mail was accepted
+	resting  []string // addresses that are skipped until the deferred ones have their mail
 	verdict  error    // about one of these
 }
 
@@ -85,7 +84,7 @@ func newOutbox(deps Deps) *outbox {
 	return &outbox{Deps: deps, queues: make(map[destination]*queue)}
 }
 
-// run acknowledges the messages that were delivered and begins with those that may be delivered now. It does not wait for the receivers.
+// run acknowledges delivered messages and starts the deliveries that are due. It does not wait for the receivers.
 func (o *outbox) run(ctx context.Context) error {
 	local, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -97,7 +96,7 @@ func (o *outbox) run(ctx context.Context) error {
 	if err := o.acknowledge(ctx); err != nil {
 		return err
 	}
-	view, err := o.Viewer.View(ctx, state.Confirmed()) // what another leader delivered counts
+	view, err := o.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
 	if err != nil {
 		return fmt.Errorf("look for messages: %w", err)
 	}
@@ -137,7 +136,7 @@ func (o *outbox) settled() []directory.MessageID {
 	return ids
 }
 
-// sort puts what may be delivered now into queues, and forgets what the ledger does not know any more.
+// sort queues the messages that are due, and forgets those that are no longer in the ledger.
 func (o *outbox) sort(view *state.View) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -198,8 +197,7 @@ func (o *outbox) serve(ctx context.Context, q *queue) {
 	}
 }
 
-// next takes the oldest delivery off a queue; nil ends a worker. While the receiver is in trouble one worker goes on, to see
-// whether it still is.
+// next takes the oldest delivery off a queue; nil ends a worker. While the receiver fails, one worker stays to probe it.
 func (o *outbox) next(ctx context.Context, q *queue) *delivery {
 	mine := ctx.Err() == nil && o.Leads() // else the new leader goes on
 	o.mu.Lock()
@@ -234,7 +232,7 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	return outcomeDelivered, o.Logout(ctx, d.Message)
 }
 
-// deliverLink has one address mailed a link, unless that would lead nowhere by now.
+// deliverLink mails a link to one address, unless the link would no longer work.
 func (o *outbox) deliverLink(known bool, send func() error) (outcome string, err error) {
 	if o.Post == nil || !known {
 		return outcomeNotSent, nil
@@ -249,8 +247,7 @@ func (o *outbox) deliverLink(known bool, send func() error) (outcome string, err
 	return outcomeDelivered, err
 }
 
-// deliverMails mails everybody whom a message concerns and who was not mailed by an earlier try. One whose mail is not taken
-// does not keep it from the others.
+// deliverMails mails all recipients of a message that an earlier try did not reach. A failure for one does not block the others.
 func (o *outbox) deliverMails(ctx context.Context, d *delivery) (outcome string, err error) {
 	view, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -287,7 +284,7 @@ func (o *outbox) deliverMails(ctx context.Context, d *delivery) (outcome string,
 	return outcomeDelivered, verdict
 }
 
-// aboutLetter reports whether an error is about one letter, and the mail server is well.
+// aboutLetter reports whether an error affects only one letter, not the mail server.
 func aboutLetter(err error) bool {
 	return errors.Is(err, mail.ErrRefused) || errors.Is(err, mail.ErrPutOff) || errors.Is(err, mail.ErrUnanswered)
 }
@@ -315,8 +312,7 @@ func (o *outbox) finish(q *queue, d *delivery) {
 	d.phase, q.backoff = settled, backoff{}
 }
 
-// putOff tries a delivery again later, and everything else of its queue too, unless the receiver is well and did not want this
-// one.
+// putOff retries a delivery later. It pauses the whole queue, unless the receiver works and refused only this message.
 func (o *outbox) putOff(q *queue, d *delivery, err error) (outcome string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -329,7 +325,7 @@ func (o *outbox) putOff(q *queue, d *delivery, err error) (outcome string) {
 	case errors.Is(err, mail.ErrPutOff):
 		d.later(now, againMin, againMax)
 		return outcomeFailed
-	case errors.Is(err, mail.ErrUnanswered): // who has it already is not to get it every few minutes
+	case errors.Is(err, mail.ErrUnanswered): // it may have arrived, so do not repeat it every few minutes
 		d.later(now, betweenMails, refusedMax)
 		return outcomeFailed
 	case errors.Is(err, mail.ErrRefused):
@@ -341,7 +337,7 @@ func (o *outbox) putOff(q *queue, d *delivery, err error) (outcome string) {
 		return outcomeGivenUp
 	}
 	d.later(now, againMin, againMax)
-	if !now.Before(q.due) { // those that failed together are one trouble
+	if !now.Before(q.due) { // simultaneous failures count once
 		q.later(now, againMin, againMax)
 	}
 	return outcomeFailed

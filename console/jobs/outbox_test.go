@@ -209,8 +209,8 @@ func TestOutbox_notSent(t *testing.T) {
 	}
 }
 
-// What one leader delivered and could not acknowledge the next one delivers again; nothing is lost, and nothing is delivered
-// once it is acknowledged.
+// If a leader delivered a message but could not acknowledge it, the next one delivers it again. Nothing is lost, and nothing is
+// delivered once it is acknowledged.
 func TestOutbox_leaderChange(t *testing.T) {
 	w := newWorld(t)
 	w.address = "127.0.0.1:1"

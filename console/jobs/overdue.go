@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// overdue makes an entry where none comes by itself: what has ended is swept with the next one, and applications hear of it then.
+// overdue writes a ledger entry if there is no other traffic: expired records are swept with the next entry, and only then do
+// applications get their events.
 type overdue struct{ Deps }
 
 func (o overdue) run(ctx context.Context) error {

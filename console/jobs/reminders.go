@@ -10,12 +10,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// reminders notes that client secrets expire soon, which makes the messages that tell their owners. Where several reminders
-// came due since the last look, one is sent.
+// reminders records that client secrets expire soon, which creates the messages to their owners. If several reminders became due since
+// the last run, only one is sent.
 type reminders struct{ Deps }
 
 func (r reminders) run(ctx context.Context) error {
-	view, err := r.Viewer.View(ctx, state.Local()) // one that was noted before is noted once
+	view, err := r.Viewer.View(ctx, state.Local()) // the ledger ignores a repeated reminder
 	if err != nil {
 		return fmt.Errorf("look for expiring secrets: %w", err)
 	}

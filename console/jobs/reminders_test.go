@@ -52,7 +52,7 @@ func TestReminders(t *testing.T) {
 	}
 }
 
-// Reminders that nobody could send in time are one mail; a new secret begins anew, and a connection that is off needs none.
+// Overdue reminders become one mail; a new secret restarts them, and a disabled connection gets none.
 func TestReminders_late(t *testing.T) {
 	w := newWorld(t)
 	defer w.serveMail()()

@@ -17,14 +17,14 @@ import (
 	"domicile/internal/ui"
 )
 
-// Deps is what the jobs need. All of it is required but where zero is stated.
+// Deps is what the jobs need. All fields are required, unless their comment describes the zero value.
 type Deps struct {
 	Viewer    state.Viewer
 	Proposer  command.Proposer
 	Leads     func() bool  // whether this node leads its region now; must not block
 	Quiet     func() bool  // whether nothing may leave the region, because it was restored; must not block; nil: never
 	Post      *mail.Sender // nil: no mail is sent
-	Operators []string     // addresses of those who review connection requests; none: nobody is told that one waits
+	Operators []string     // addresses of the reviewers of connection requests; none: no mail about new requests
 	Region    directory.Region
 	Language  *ui.Language // of the mails
 	Now       func() time.Time
@@ -33,19 +33,19 @@ type Deps struct {
 
 	// Logout tells an application that a session ended, see directory.MessageLogout; nil: none is told.
 	Logout func(context.Context, *directory.Message) error
-	// Setup mails an address of an organization how to set up its sign-in, see directory.MessageSetup; nil: nobody is mailed.
+	// Setup mails a setup link to an address of an organization, see directory.MessageSetup; nil: no mail is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error
-	// Moved tells the root user's address before that there is another one, see directory.MessageRootMoved; nil: nobody is told.
+	// Moved notifies the root user's previous address of the change, see directory.MessageRootMoved; nil: no mail is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
-	// Webhooks sends the change feed to those who want it; nil: nobody does.
+	// Webhooks delivers the event feed to webhooks; nil: disabled.
 	Webhooks Webhooks
-	// Recheck looks again at the proofs of domains that are due; nil: nobody does.
+	// Recheck verifies the domains that are due again; nil: disabled.
 	Recheck func(context.Context) error
-	// Refresh fetches anew what providers say about themselves, before it is too old; nil: nobody does.
+	// Refresh fetches the providers' documents again before they expire; nil: disabled.
 	Refresh func(context.Context) error
 	// Backup takes a backup if one is due; nil: none is taken by schedule.
 	Backup func(context.Context) error
-	// NewKey makes a signing key for a use whose newest key is expect; nil: nobody does.
+	// NewKey creates a signing key for a use whose newest key is expect; nil: disabled.
 	NewKey func(use directory.KeyUse, expect string) (*command.PutSigningKey, error)
 }
 
@@ -53,18 +53,18 @@ type Deps struct {
 type Scheduler struct {
 	Deps
 	jobs []job
-	poll time.Duration // the longest pause between looks whether this node leads
+	poll time.Duration // the longest pause between checks whether this node leads
 }
 
-// job is one thing that the leader does again and again, and at once when it begins to lead or the region's level has risen.
+// job is a task that the leader runs periodically, and at once when it becomes leader or the region's level rises.
 type job struct {
 	name  string
 	every time.Duration // a pause in between, give or take a tenth
 	run   func(context.Context) error
-	wait  func() // waits for what the runs left under way once their context has ended; nil: they leave nothing
+	wait  func() // waits for work that the runs started, after their context has ended; nil: they start none
 }
 
-// tick is the pause between runs of a job that looks whether there is something to do.
+// tick is the pause between runs of a job that polls for work.
 const tick = 10 * time.Second
 
 // New makes the scheduler; nothing runs before Run.
@@ -94,9 +94,9 @@ func New(deps Deps) *Scheduler {
 
 // Webhooks sends events to the addresses that want them.
 type Webhooks interface {
-	// Run begins to send to those to whom nobody sends yet, for as long as this node leads and ctx lasts.
+	// Run starts a sender for each webhook that has none. They run while this node leads and ctx lasts.
 	Run(ctx context.Context, leads func() bool) error
-	// Wait waits for what Run began.
+	// Wait waits for the senders that Run started.
 	Wait()
 }
 
@@ -108,7 +108,7 @@ func webhooksJob(deps Deps) job {
 	return job{"webhooks", time.Second, deps.aloud(run), deps.Webhooks.Wait}
 }
 
-// aloud makes a run that tells somebody outside of the region do nothing while the region is quiet.
+// aloud skips a job that sends data out of the region while the region is quiet.
 func (d *Deps) aloud(run func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if d.Quiet != nil && d.Quiet() {
@@ -118,7 +118,7 @@ func (d *Deps) aloud(run func(context.Context) error) func(context.Context) erro
 	}
 }
 
-// Run runs each job in its own time until ctx ends, and waits for those that are under way.
+// Run runs each job on its own schedule until ctx ends, and waits for running jobs.
 func (s *Scheduler) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	for _, j := range s.jobs {
@@ -158,8 +158,8 @@ func (s *Scheduler) repeat(ctx context.Context, j job) {
 	}
 }
 
-// level returns the region's level as this node knows it; 0 while it cannot know. What a job has left undone because the level
-// was too low, as in the first moments of a region, is done once it has risen.
+// level returns the region's level as this node knows it; 0 if it is unknown. Work that a job skipped because the level was too low, as
+// in a region's first moments, is done once it has risen.
 func (s *Scheduler) level(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -168,7 +168,7 @@ func (s *Scheduler) level(ctx context.Context) uint64 {
 	return view.Level()
 }
 
-// once runs a job. What fails is tried again at its next turn.
+// once runs a job. A failed job is retried at its next turn.
 func (s *Scheduler) once(ctx context.Context, j job) {
 	err := guard(ctx, j.run)
 	s.Metrics.ran(j.name, err)
@@ -177,7 +177,7 @@ func (s *Scheduler) once(ctx context.Context, j job) {
 	}
 }
 
-// guard makes an error of a panic: a job that cannot go on must not take down one leader after the other.
+// guard turns a panic into an error: a broken job must not crash one leader after the other.
 func guard(ctx context.Context, run func(context.Context) error) (err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
@@ -187,7 +187,7 @@ func guard(ctx context.Context, run func(context.Context) error) (err error) {
 	return run(ctx)
 }
 
-// jobsActor is who tells the ledger what the scheduler did.
+// jobsActor is the actor of the scheduler's commands.
 const jobsActor = "jobs"
 
 // propose puts a command of the scheduler through the log; no organization for the region's own.

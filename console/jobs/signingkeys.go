@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// signingKeys makes a signing key where there is none, or where the newest is old. The ledger takes one of those that are made for
-// the same turn.
+// signingKeys creates a signing key if there is none, or if the newest is old. If several are created for the same rotation, the ledger
+// accepts one.
 type signingKeys struct{ Deps }
 
 func (k signingKeys) run(ctx context.Context) error {
@@ -33,7 +33,7 @@ func (k signingKeys) run(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// keyDue reports whether another key is due, beside the id of the newest. The oldest key stands first.
+// keyDue reports whether a new key is due, and returns the id of the newest. Keys are sorted oldest first.
 func keyDue(keys []*directory.SigningKey, now time.Time) (newest string, due bool) {
 	if len(keys) == 0 {
 		return "", true

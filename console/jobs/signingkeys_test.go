@@ -74,7 +74,7 @@ func TestSigningKeys_lostRace(t *testing.T) {
 	}
 }
 
-// What fails for one use does not keep the other waiting, and is told.
+// A failure for one use does not delay the other, and is reported.
 func TestSigningKeys_failure(t *testing.T) {
 	w := newWorld(t)
 	made := 0

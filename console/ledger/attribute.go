@@ -10,8 +10,8 @@ func Gets(at api.At, name string) bool {
 	return len(at.Rights) == 0 || directory.Lists(at.Attributes, name)
 }
 
-// MayList checks the list of attributes that the caller gives an application, key or webhook, which had another one before. A key cannot
-// hand on what it does not get. Errors: KindInvalid, KindTooLarge, KindForbidden.
+// MayList checks a new list of attributes that the caller gives an application, key or webhook. A key cannot pass on attributes that it
+// does not get itself. Errors: KindInvalid, KindTooLarge, KindForbidden.
 func MayList(at api.At, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err

@@ -18,7 +18,7 @@ type Ledger struct {
 	Viewer   state.Viewer
 }
 
-// maxTries bounds how often a change is made anew because somebody else changed the same thing meanwhile.
+// maxTries limits the retries of a change that conflicts with a concurrent one.
 const maxTries = 5
 
 // Organization returns an organization's data as of every write acknowledged before the call.
@@ -56,7 +56,7 @@ func (l Ledger) Left(ctx context.Context, name string) (*directory.Move, bool) {
 	}
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return nil, false // what the request does next fails in the same way
+		return nil, false // the request's next step fails in the same way
 	}
 	return view.Left(name)
 }
@@ -66,7 +66,7 @@ func (l Ledger) Propose(ctx context.Context, at api.At, p command.Payload) (comm
 	return l.Put(ctx, command.Command{Organization: directory.OrganizationID(at.Organization), Actor: at.Actor, Payload: p})
 }
 
-// ProposeNoted is Propose for what the organization's sync log tells too.
+// ProposeNoted is Propose for a change that also appears in the organization's sync log.
 func (l Ledger) ProposeNoted(ctx context.Context, at api.At, method directory.SyncMethod, p command.Payload) (command.Result, error) {
 	note := &directory.SyncNote{Method: method}
 	if span := trace.SpanContextFromContext(ctx); span.HasTraceID() {
@@ -84,7 +84,7 @@ func (l Ledger) Put(ctx context.Context, c command.Command) (command.Result, err
 	return result, result.Err()
 }
 
-// UntilFresh runs change again, on a fresh view, while it fails because its view was overtaken.
+// UntilFresh retries change on a fresh view while it fails because its view was stale.
 func UntilFresh(change func() error) error {
 	var err error
 	for range maxTries {
@@ -107,7 +107,7 @@ func Onto[T any](patch api.Patch[T], present T) (T, error) {
 // NoOrganization says that there is no such organization, or none that the caller may know of.
 func NoOrganization(id directory.OrganizationID) error { return None("organization", string(id)) }
 
-// None says that there is nothing of a kind with an id.
+// None returns the error for a missing resource of a kind.
 func None(what, id string) error {
 	const most = 128 // bytes that are repeated
 	return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", what, directory.Cut(id, most))

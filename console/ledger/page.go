@@ -28,7 +28,7 @@ func Bounds(p api.Paging) (size int, after string, err error) {
 	return cmp.Or(p.PageSize, defaultPageSize), string(position), nil
 }
 
-// ByNumber is Bounds for rows that come by a number; a position is Number of the last one.
+// ByNumber is Bounds for rows that are ordered by a number; a position is Number of the last one.
 func ByNumber(p api.Paging) (size int, after uint32, err error) {
 	size, position, err := Bounds(p)
 	if err != nil || position == "" {
@@ -41,7 +41,7 @@ func ByNumber(p api.Paging) (size int, after uint32, err error) {
 	return size, after, nil
 }
 
-// Number writes the position of a row that comes by a number.
+// Number formats the position of a row that is ordered by a number.
 func Number(n uint32) string { return directory.Pair(0, n) }
 
 // NewestFirst is Bounds for rows that have a seq and an ordinal; the beginning is after all of them.
@@ -78,7 +78,7 @@ func After(place string) api.NextPage {
 	return api.NextPage{NextPageToken: base64.RawURLEncoding.EncodeToString([]byte(place))}
 }
 
-// Exactly returns same if a row is the same, and like otherwise: a search finds what is called so, or else what is called alike.
+// Exactly returns same if a row matches it, and like otherwise: a search finds exact matches, or else similar ones.
 func Exactly[T any](rows iter.Seq[T], same, like func(T) bool) func(T) bool {
 	for row := range rows {
 		if same(row) {
@@ -88,7 +88,7 @@ func Exactly[T any](rows iter.Seq[T], same, like func(T) bool) func(T) bool {
 	return like
 }
 
-// Where leaves out the rows that keep does not want.
+// Where returns the rows for which keep is true.
 func Where[T any](rows iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for row := range rows {

@@ -11,7 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// anonymize replaces what the records of a copy for tests say about people. It builds them anew, so a new field stays behind.
+// anonymize replaces personal data in the records of a copy for tests. It builds new records, so a field that is added later is not
+// copied by default.
 func anonymize(fork *state.State, o *state.Organization) {
 	org := o.Record()
 	fork.PutOrganization(&directory.Organization{

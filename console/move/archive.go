@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// cargo is an organization as it travels.
+// cargo is an organization in transit.
 type cargo struct {
 	view  *state.View
 	o     *state.Organization
@@ -68,7 +68,7 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
 		}
-		if move.State == directory.MoveFrozen { // its data is no newer, however often it is written
+		if move.State == directory.MoveFrozen { // its data does not change, however often it is written
 			c.index.Made = move.Modified.UTC()
 		}
 		c.scope, c.index.Frozen, c.index.Tasks = scopeOf(&s.Region, to), move.Frozen, tasks(view, live, &s.Region, to)
@@ -78,7 +78,7 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 		}
 	}
 	c.view = fork.Publish()
-	if c.index.Frozen == 0 { // too large is said now, while an answer can still be a refusal; a frozen one has no time for this
+	if c.index.Frozen == 0 { // check the size while the response can still be an error; a frozen organization has no time for this
 		_, err = Parts(c.view, o, c.scope, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
 	return c, err
@@ -95,10 +95,10 @@ func scopeOf(from, to *directory.Region) state.Scope {
 	return state.Whole
 }
 
-// Behind is in no feed, so the receiver of a webhook that stands there is told to read a snapshot.
+// Behind is a position in no feed, so a webhook at this position tells its receiver to read a snapshot.
 var Behind = directory.EventPosition{Ordinal: 1}
 
-// handOverWebhooks marks those that have missed no event. In another region they are paused: their receivers may be in this one.
+// handOverWebhooks marks the webhooks that have missed no event. In another region they are paused: their receivers may be in this one.
 func handOverWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook

@@ -126,7 +126,7 @@ func (s *Service) current(view *state.View, id directory.OrganizationID, x *inde
 	return nil
 }
 
-// try returns an organization as it would arrive. Anybody can encrypt for a cluster, so nothing enters the log that was not checked here.
+// try returns an organization as it would arrive. Anybody can encrypt for a cluster, so only archives that pass this check enter the log.
 func (s *Service) try(view *state.View, c command.Command) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {

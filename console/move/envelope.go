@@ -27,7 +27,7 @@ type index struct {
 	Tasks   []api.MoveTask  `json:"tasks"`
 }
 
-// secret travels beside the records, which keep their bytes: so a part changes only if its records do.
+// secret is sent separately from the records, which keep their bytes, so a part changes only if its records do.
 type secret struct {
 	Row    string `json:"row"`
 	Field  string `json:"field"`
@@ -45,7 +45,7 @@ var encoding = base64.RawURLEncoding
 
 func nameOf(c *directory.Cluster) string { return c.Region.ID + "/" + c.ID }
 
-// label is what an envelope says in clear text, as associated data.
+// label is an envelope's clear text, which is also its associated data.
 func label(e *api.Envelope) []byte {
 	return fmt.Appendf(nil, "%d %q %q %q %q %q %q", e.Format, e.Kind, e.Organization, e.For, e.FromKey, e.ToKey, e.Part)
 }
@@ -73,7 +73,7 @@ func (s sender) sealJSON(kind string, value any) (*api.Envelope, error) {
 	return s.seal(kind, "", content), err
 }
 
-// open returns what an envelope of a kind holds, or says why this cluster cannot read it.
+// open decrypts an envelope of a kind, or returns why this cluster cannot read it.
 func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
 	here := s.here()
 	switch {

@@ -455,7 +455,7 @@ func TestArchive_golden(t *testing.T) {
 	}
 }
 
-// What is not a cluster's own envelope, to the letter, does not open.
+// Only a cluster's own, unchanged envelope opens.
 func FuzzEnvelope(f *testing.F) {
 	s := &Service{Keyring: must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))), Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"}}
 	good := must(s.sender(acme, s.here().Key, new(s.here()))).seal(api.EnvelopePart, "id", []byte("content"))

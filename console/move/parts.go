@@ -25,7 +25,7 @@ var gear = func() (table [256]uint64) {
 	return table
 }()
 
-// Parts gives each part of an organization's archive to take, which must not keep the bytes, and returns their ids in order.
+// Parts passes each part of an organization's archive to take, which must not keep the bytes, and returns their ids in order.
 func Parts(view *state.View, o *state.Organization, scope state.Scope, take func(directory.PartID, []byte) error) ([]directory.PartID, error) {
 	c := cutter{take: take}
 	if err := view.Archive(&c, o, scope); err != nil {

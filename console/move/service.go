@@ -22,7 +22,7 @@ type Service struct {
 	Now      func() time.Time
 }
 
-// Operations lists those of the API that the service runs.
+// Operations lists the API operations that the service runs.
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
 	return []api.Bound{
@@ -45,7 +45,7 @@ func destinationOf(c directory.Cluster) api.Destination {
 	return api.Destination{Region: c.Region.ID, Name: c.Region.Name, Cluster: c.ID, URL: c.Region.URL, LoginURL: c.Region.LoginURL, Key: c.Key}
 }
 
-// clusterOf checks what somebody says of another cluster.
+// clusterOf validates the description of another cluster.
 func (s *Service) clusterOf(d api.Destination) (directory.Cluster, error) {
 	c := directory.Cluster{Region: directory.Region{ID: d.Region, Name: d.Name, URL: d.URL, LoginURL: d.LoginURL}, ID: d.Cluster, Key: d.Key}
 	_, badKey := s.Keyring.Shared(s.Identity, s.here().Key, d.Key)

@@ -39,7 +39,8 @@ func (s *Service) get(ctx context.Context, at api.At, _ api.None) (api.MoveStatu
 	return shown, nil
 }
 
-// step takes a move to a state unless it is there, so every request can be repeated. check may refuse the move as it is now.
+// step advances a move to a state unless it is already there, so every request is idempotent. check may refuse the move in its current
+// state.
 func (s *Service) step(ctx context.Context, at api.At, p command.StepMove, check func(*directory.Move) error) (api.MoveStatus, error) {
 	err := ledger.UntilFresh(func() error {
 		_, _, move, err := s.find(ctx, at)

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/api"
 )
 
-// tasks lists what somebody has to do when an organization moves from one cluster to another. Either of them can ask.
+// tasks lists the manual tasks of a move between clusters. Either cluster can compute them.
 func tasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, who, what, value string) {
 		if needed {

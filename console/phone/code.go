@@ -28,13 +28,13 @@ const (
 	CodeLife = 5 * time.Minute
 	// rememberSlack keeps a used code beyond its end, so that clocks that differ cannot revive it.
 	rememberSlack = 5 * time.Minute
-	// sendPatience is how long a person waits for the message to be taken.
+	// sendPatience is how long a person waits for the message to be accepted.
 	sendPatience = 8 * time.Second
 
 	codeDigits = 8
 )
 
-// challenge is a number that is being confirmed. It lives nowhere but sealed in the browser that asked, so that any node can go on
+// challenge is a number that is being confirmed. It is stored only in the requesting browser, sealed, so that any node can continue
 // with it.
 type challenge struct {
 	ID      string `json:"id"`
@@ -71,7 +71,7 @@ func (s *Service) SendCode(ctx context.Context, at api.At) (sealed string, sent 
 		return "", sent, err
 	}
 	random := seal.NewRequestID()
-	// That 2^64 is no multiple of 10^8 favours no code by more than 2^-37.
+	// The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
 	code := fmt.Sprintf("%0*d", codeDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
 	expires := s.Now().Add(CodeLife)
 	c := challenge{ID: seal.NewID(), Number: number, Expires: expires.Unix()}
@@ -148,12 +148,12 @@ func (s *Service) Confirm(ctx context.Context, at api.At, sealed string, typed a
 	return s.Get(ctx, at)
 }
 
-// tooOften is the refusal of what was done too often: KindTooLarge with the time after which it may be done again.
+// tooOften is the error for an exceeded limit: KindTooLarge, with the time after which to retry.
 func tooOften(again time.Duration, detail string) error {
 	return &directory.Error{Kind: directory.KindTooLarge, Detail: detail, RetryAfter: again}
 }
 
-// count lets the ledger count one try of something. The error is KindTooLarge where it was not one of those that are allowed.
+// count counts one attempt in the ledger. The error is KindTooLarge if it exceeds the limit.
 func (s *Service) count(ctx context.Context, limit int, window time.Duration, parts ...string) error {
 	key := seal.HashToken("telephone\x00" + strings.Join(parts, "\x00"))
 	_, err := s.Propose(ctx, api.At{Caller: api.Caller{Actor: "telephone"}}, &command.CountAttempt{
@@ -162,7 +162,7 @@ func (s *Service) count(ctx context.Context, limit int, window time.Duration, pa
 	return err
 }
 
-// whose is what a challenge is bound to: it is nobody else's.
+// whose binds a challenge to its person, so that no other person can use it.
 func whose(at api.At) []byte { return []byte(at.Organization + "\x00" + at.User) }
 
 func (s *Service) seal(at api.At, c *challenge) string {

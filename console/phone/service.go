@@ -26,14 +26,14 @@ type Message struct {
 
 // Sender brings messages to telephones.
 type Sender interface {
-	// Send returns once the message is taken, and at the latest when ctx ends. The error is ErrNumber where no other try would help.
+	// Send returns once the message is accepted, or when ctx ends. The error is ErrNumber if a retry would not help.
 	Send(ctx context.Context, m Message) error
 }
 
 // ErrNumber is a number to which nothing can be sent.
 var ErrNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this telephone number")
 
-// Deps is what a Service needs; all of it, but for what says otherwise.
+// Deps is what a Service needs. All fields are required, unless their comment says otherwise.
 type Deps struct {
 	ledger.Ledger
 	Keyring  *seal.Keyring
@@ -45,7 +45,7 @@ type Deps struct {
 	Registry prometheus.Registerer
 }
 
-// Service is safe for concurrent use. What it is asked about is the person in api.At.User; its errors are *directory.Error.
+// Service is safe for concurrent use. Its methods act on the person in api.At.User; its errors are *directory.Error.
 type Service struct {
 	Deps
 	box  *seal.Box

@@ -151,7 +151,7 @@ func TestService_invited(t *testing.T) {
 	refused(t, "somebody provisioned", err, directory.KindForbidden, "identity provider keeps")
 }
 
-// What is typed instead of the code that was sent, by whom it was sent to and by others.
+// Wrong input instead of the code that was sent, by its recipient and by others.
 func TestConfirm_refuses(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true})
 	challenge, code := h.code("ada", provided)

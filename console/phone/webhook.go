@@ -12,8 +12,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Webhook sends messages by a POST of JSON to an address of the operator's, signed as Standard Webhooks has it, so that there are
-// libraries to check it.
+// Webhook sends messages as a JSON POST to the operator's address. They are signed according to Standard Webhooks, so that existing
+// libraries can verify them.
 type Webhook struct {
 	url    string
 	key    webhook.Key
@@ -21,8 +21,8 @@ type Webhook struct {
 	now    func() time.Time
 }
 
-// NewWebhook returns a Sender. The secret is base64, as `openssl rand -base64 32` makes it, behind whsec_ or not; client is the way out,
-// with its bound in time.
+// NewWebhook returns a Sender. The secret is base64, as from `openssl rand -base64 32`, with or without the prefix whsec_. client makes
+// the requests, and sets their timeout.
 func NewWebhook(address string, secret seal.Secret, client *egress.Client, now func() time.Time) (*Webhook, error) {
 	key, err := webhook.ParseKey(secret)
 	if err != nil {
@@ -34,7 +34,7 @@ func NewWebhook(address string, secret seal.Secret, client *egress.Client, now f
 // pause is between two tries.
 const pause = 500 * time.Millisecond
 
-// Send implements Sender. It tries until ctx ends; the id is the same each time, so that the receiver can tell.
+// Send implements Sender. It retries until ctx ends, always with the same id, so that the receiver can detect duplicates.
 func (w *Webhook) Send(ctx context.Context, m Message) error {
 	body, err := json.Marshal(m)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// remake brings back a deleted organization from its archive, in one command. If there is not enough time for all parts, it counts those that are
-// left, and the view has no organization yet.
+// remake restores a deleted organization from its archive, in one command. If there is not enough time for all parts, it counts the remaining
+// ones, and the view has no organization yet.
 func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.Move(id).Refusal(); refusal != nil {
@@ -82,7 +82,8 @@ func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*sta
 	return now, nil
 }
 
-// withoutRevoked repeats in a backup what was erased, deleted, deactivated and revoked later. The ordinary plan then decides what comes back.
+// withoutRevoked applies later erasures, deletions, deactivations and revocations to a backup. The ordinary plan then decides what is
+// restored.
 func withoutRevoked(fork *state.State, o *state.Organization, t *directory.Tombstone, now *state.View) {
 	fork.KeepCredentials(o, t)
 	for _, user := range slices.Collect(o.AllUsers()) {
@@ -115,7 +116,8 @@ const (
 	restoredSlug = "-restored"
 )
 
-// withoutTaken takes from a backup what others have by now, and what the region has no more. It returns the slug, domains and reference id among that.
+// withoutTaken removes from a backup what other organizations have taken since, and what the region no longer has. It returns the affected slug,
+// domains and reference id.
 func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {

@@ -1,6 +1,6 @@
-// Package recovery brings an organization back to what a backup has of it: who and what was deleted or changed by hand since. It plans ordinary
-// commands, so the ledger's rules decide about each, applications hear of them by events, and the audit log names who asked.
+// Package recovery restores an organization from a backup: the people and resources that were deleted or changed manually since. It plans
+// ordinary commands, so the ledger's rules apply to each, applications get events, and the audit log names the caller.
 //
-// It never undoes what the identity provider did, and never brings back what was revoked, unless that is chosen by its id. Who was erased stays
+// It never undoes changes of the identity provider, and never restores revoked credentials, unless they are chosen by id. Erased people stay
 // erased.
 package recovery

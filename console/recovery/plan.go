@@ -19,20 +19,20 @@ type side struct {
 	region *state.View
 }
 
-// step is one thing that comes back, changes back, or goes.
+// step restores, reverts or removes one item.
 type step struct {
 	api.RecoveryStep
 	waits   bool                           // to be chosen
 	payload func(now side) command.Payload // nil: nothing is left to do
 }
 
-// part is a kind of thing that an organization has. Its steps lead from now to then.
+// part is a kind of resource of an organization. Its steps lead from the current state to the backup's.
 type part struct {
 	name  string
 	steps func(then, now side) []step
 }
 
-// parts come in the order in which they need each other.
+// parts are in dependency order.
 var parts = []part{
 	{"settings", settings},
 	{"brand", brand},
@@ -47,7 +47,8 @@ var parts = []part{
 	{"webhooks", webhooks},
 }
 
-// plan returns all steps. What came since then goes only if that is asked for, and the last first: others may need it.
+// plan returns all steps. Items created since the backup are removed only on request, in reverse order, because others may depend on
+// them.
 func plan(then, now side, exactly bool) (steps []step) {
 	var gone []step
 	for _, p := range parts {
@@ -67,14 +68,14 @@ func plan(then, now side, exactly bool) (steps []step) {
 	return steps
 }
 
-// What a step does.
+// The actions of a step.
 const (
 	returns = "returns"
 	changes = "changes"
 	goes    = "goes"
 )
 
-// keep says that a step is only for whoever chooses it.
+// keep marks a step that is taken only if it is chosen explicitly.
 func (s step) keep(why string) step {
 	s.Why, s.waits = why, true
 	return s
@@ -84,13 +85,13 @@ func one[ID ~string](change string, id ID, name string, payload func(now side) c
 	return step{RecoveryStep: api.RecoveryStep{Change: change, ID: string(id), Name: name}, payload: payload}
 }
 
-// always is a payload that does not depend on what is there by the time.
+// always is a payload that does not depend on the current state.
 func always(p command.Payload) func(side) command.Payload {
 	return func(side) command.Payload { return p }
 }
 
-// settings brings back what was chosen about the organization. What the operator decides since stays: address, plan, suspension, SCIM, reference id.
-// So do who signs in when all else fails, and what is withheld.
+// settings restores the organization's settings. The operator's decisions stay: slug, plan, suspension, SCIM, reference id. So do the
+// root user's and the break-glass addresses, and the withheld attributes.
 func settings(then, now side) []step {
 	next := func(now side) directory.OrganizationFields {
 		old, present := then.Record().OrganizationFields, now.Record().OrganizationFields
@@ -144,7 +145,7 @@ func schemas(then, now side) (steps []step) {
 	return steps
 }
 
-// people brings back who was deleted by hand, as long as the ledger keeps them: later they are as good as erased.
+// people restores manually deleted people, while the ledger still keeps them. After that they count as erased.
 func people(then, now side) (steps []step) {
 	for old := range then.AllUsers() {
 		present, there := now.User(old.ID)
@@ -182,7 +183,7 @@ func people(then, now side) (steps []step) {
 	return steps
 }
 
-// replace gives somebody what they had then.
+// replace restores a user's data from the backup.
 func replace(old *directory.User, active bool) func(side) command.Payload {
 	return func(now side) command.Payload {
 		present, there := now.User(old.ID)
@@ -200,12 +201,12 @@ func fieldsOf(old *directory.User, active bool) command.UserFields {
 	}
 }
 
-// documentOf returns a user's document, which says itself whether they are active: before all extensions, in the canonical order.
+// documentOf returns a user's document with its active attribute, which in the canonical order comes before all extensions.
 func documentOf(user *directory.User, active bool) string {
 	return strings.Replace(user.Attributes.Text(), fmt.Sprintf(`"active":%t`, user.Active), fmt.Sprintf(`"active":%t`, active), 1)
 }
 
-// teams brings back those that were made by hand. The others follow their groups.
+// teams restores manually created teams. The others follow their groups.
 func teams(then, now side) (steps []step) {
 	for old := range then.KeptTeamsFromName("") {
 		present, there := now.KeptTeam(old.ID)
@@ -249,7 +250,7 @@ func rules(then, now side) []step {
 	})}
 }
 
-// usable returns rules without what leads to a role or team that is not there any more, so that the rest counts.
+// usable drops the rules that refer to a role or team that no longer exists, so that the rest can be applied.
 func usable(old *directory.AccessSettings, now side) directory.AccessSettings {
 	next := *old
 	for _, in := range []*directory.AccessRules{&next.Auto, &next.Manual} {
@@ -262,7 +263,7 @@ func usable(old *directory.AccessSettings, now side) directory.AccessSettings {
 	return next
 }
 
-// grants brings back the places in teams and the roles that people had by hand, a step for each person. What has ended stays so.
+// grants restores manual team memberships and roles, in one step for each person. Expired ones are not restored.
 func grants(then, now side) (steps []step) {
 	for user := range then.AllUsers() {
 		had := given(then, user)
@@ -276,7 +277,7 @@ func grants(then, now side) (steps []step) {
 		if len(lost) > 0 {
 			steps = append(steps, one(returns, user.ID, fmt.Sprintf("%s: %s", user.UserName, inWords(then, lost)), func(now side) command.Payload {
 				if _, there := now.User(user.ID); !there {
-					return nil // who does not come back gets nothing back
+					return nil // a person who is not restored gets no grants
 				}
 				return &command.ChangeGrants{Put: lost}
 			}))
@@ -302,7 +303,7 @@ func grants(then, now side) (steps []step) {
 	return steps
 }
 
-// given returns what somebody was given by hand, and still has.
+// given returns a user's current manual assignments.
 func given(at side, user *directory.User) (grants []command.Grant) {
 	for g := range at.GrantsOf(user.Number) {
 		if !g.Converted && !g.Expired(at.region.At()) {
@@ -312,7 +313,7 @@ func given(at side, user *directory.User) (grants []command.Grant) {
 	return grants
 }
 
-// about is what a grant is about: one about the same takes its place.
+// about is the target of a grant. A grant replaces another with the same target.
 func about(g command.Grant) command.Grant {
 	if g.Team != "" || g.Role.Rank() > 0 {
 		g.Role = ""
@@ -334,7 +335,7 @@ func inWords(at side, grants []command.Grant) (words string) {
 	return words
 }
 
-// domains brings claims back with the record that proves them, which is looked for again.
+// domains restores domain claims with their DNS record, which is verified again.
 func domains(then, now side) (steps []step) {
 	for old := range then.Domains() {
 		if _, there := now.Domain(old.Name); !there {
@@ -349,7 +350,7 @@ func domains(then, now side) (steps []step) {
 	return steps
 }
 
-// connections brings back how an identity provider was connected. A secret that was replaced since stays replaced.
+// connections restores the connections to identity providers. A secret that was replaced since stays replaced.
 func connections(then, now side) (steps []step) {
 	for old := range then.Connections() {
 		present, there := now.Connection(old.ID)
@@ -418,7 +419,7 @@ func webhooks(then, now side) (steps []step) {
 	return steps
 }
 
-// credentials are API keys, and the identity provider's tokens and clients for SCIM. Somebody may have had a reason to revoke one.
+// credentials are API keys, SCIM tokens and SCIM clients. They may have been revoked for a good reason.
 func credentials(then, now side) (steps []step) {
 	id := now.Record().ID
 	back := func(id, name string, p command.Payload) {

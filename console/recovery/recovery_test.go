@@ -178,7 +178,7 @@ func (w *world) ruin() {
 
 func (w *world) rules() uint64 { return w.organization().Rules().Settings().Version }
 
-// What was deleted and changed by hand comes back, as it was; what was revoked only if it is chosen.
+// Manual deletions and changes are undone; revoked credentials are restored only if they are chosen.
 func TestRecover(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.has(), w.backup()
@@ -225,7 +225,7 @@ func TestRecover_needsItsUndo(t *testing.T) {
 	}
 }
 
-// What was revoked between the backup and the deletion of the organization comes back only if it is chosen.
+// Credentials revoked between the backup and the deletion of the organization are restored only if they are chosen.
 func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.has(), w.backup()
@@ -290,7 +290,7 @@ func TestRecover_deletedOrganizationInParts(t *testing.T) {
 	}
 }
 
-// What the identity provider did stays, and so does what somebody else has by now.
+// Changes of the identity provider stay, and so does anything that somebody else has taken since.
 func TestRecover_leavesOthers(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()

@@ -20,7 +20,7 @@ import (
 	"domicile/internal/text"
 )
 
-// Service brings organizations back to an earlier hour. It is safe for concurrent use. Its errors are *directory.Error.
+// Service restores organizations from backups. It is safe for concurrent use. Its errors are *directory.Error.
 type Service struct {
 	ledger.Ledger
 	Backups *backup.Store // nil: the region keeps none
@@ -36,19 +36,19 @@ type Service struct {
 type opened struct {
 	backup       backup.Backup
 	organization string        // its id or, if it was deleted, its slug
-	done         chan struct{} // closed once it was read; the rest is there then
+	done         chan struct{} // closed once it was read; the other fields are valid then
 	view         *state.View
 	err          error
 }
 
 const (
 	openedLife = 10 * time.Minute
-	// patience is how long one request goes on with a recovery, or waits for a backup. Whoever waits for it is told then how far it is.
+	// patience is how long one request works on a recovery, or waits for a backup. After that, the response reports the progress.
 	patience = 10 * time.Second
 	maxSteps = 1000 // that are listed
 )
 
-// Operations lists those of the API that the service runs.
+// Operations lists the API operations that the service runs.
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
 	return []api.Bound{api.Bind(do.ListBackups, s.list), api.Bind(do.PreviewRecovery, s.preview), api.Bind(do.RecoverOrganization, s.recover)}
@@ -81,7 +81,7 @@ func (s *Service) choose(ctx context.Context, wanted string) (backup.Backup, err
 		return backup.Backup{}, err
 	}
 	before, notTime := text.Moment(wanted)
-	if strings.Count(wanted, ":") == 1 { // a minute, as lists show it, counts to its end
+	if strings.Count(wanted, ":") == 1 { // a time without seconds, as in lists, includes the whole minute
 		before = before.Add(time.Minute - time.Second)
 	}
 	i := slices.IndexFunc(found, func(b backup.Backup) bool { return b.Name == wanted || notTime == nil && !b.At.After(before) })
@@ -116,7 +116,8 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (si
 	return side{}, directory.Errorf(directory.KindNotFound, "backup", "the backup has no organization %s", name)
 }
 
-// reading returns what is being read of a backup, or was a while ago. It goes on if nobody waits any more: they will ask again.
+// reading returns the current or a recent read of a backup. The read continues after the caller has gone, because the caller will
+// retry.
 func (s *Service) reading(from backup.Backup, name string) *opened {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -23,7 +23,7 @@ type kept struct {
 	unknown []string
 }
 
-// backups asks each backup for its keys. A mount that hangs ignores contexts, so that is done on the side.
+// backups reads the key ids of each backup. It does so in a goroutine, because a hanging mount ignores contexts.
 func (s *Service) backups(ctx context.Context) kept {
 	if s.Backups == nil {
 		return kept{}
@@ -110,7 +110,8 @@ func (s *Service) reseal(ctx context.Context, at api.At, none api.None) (api.Key
 	return s.keyring(ctx, at, none)
 }
 
-// resealed seals anew what an owner has under other keys. What does not open stays, and is still counted under its key.
+// resealed re-encrypts an owner's secrets that are under other keys. A secret that cannot be opened stays, and is still counted under
+// its key.
 func (s *Service) resealed(view *state.View, owner directory.OrganizationID) *command.Reseal {
 	p := new(command.Reseal)
 	for _, old := range view.Secrets(owner) {

@@ -34,16 +34,16 @@ type Service struct {
 	Backups *backup.Store // nil: the region keeps none
 }
 
-// Operations lists those of the API that the service runs.
+// Operations lists the API operations that the service runs.
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
 	return []api.Bound{api.Bind(do.GetResidency, s.report), api.Bind(do.SaveResidency, s.save), api.Bind(do.GetKeyring, s.keyring), api.Bind(do.Reseal, s.reseal)}
 }
 
-// transfers are the events of the region's audit log at which people carried data.
+// transfers are the events of the region's audit log that record a transfer of data.
 var transfers = []string{"backup.taken", "archive.taken", "archive.copied", directory.AuditOrganizationMoved, "organization.arrived", "organization.copied"}
 
-// patience is how long the nodes, and the place of the backups, have for their part of a report.
+// patience is how long the nodes and the backup store have to answer for a report.
 const patience = 8 * time.Second
 
 func (s *Service) report(ctx context.Context, _ api.At, _ api.None) (api.Residency, error) {

@@ -85,7 +85,7 @@ func (w *world) replace(name, title string, active bool) {
 	}})
 }
 
-// Whoever is deactivated stays so at a receiver that drops repetitions: what passed a refused event has an id of its own, and comes again in its turn.
+// A deactivated person stays so at a receiver that drops duplicates: an early copy has its own id, and the event is sent again in its turn.
 func TestField_surroundings01_lastWord(t *testing.T) {
 	w := newWorld(t)
 	k, r := newKeeper(t)
@@ -118,7 +118,7 @@ func TestField_surroundings01_lastWord(t *testing.T) {
 	}
 }
 
-// Who goes on reading the feed from the id of an event that passed misses nothing.
+// A reader that continues the feed from the id of an early copy misses nothing.
 func TestEarly_isAPlace(t *testing.T) {
 	w := newWorld(t)
 	ids := make(chan string, 100)
@@ -162,7 +162,7 @@ func answering(t *testing.T, status int, header ...string) (*receiver, chan time
 	return &receiver{Server: server}, asked
 }
 
-// Who says 410 gets nothing more; its owner hears of it, and starts it again with one step.
+// A receiver that answers 410 gets nothing more; its owner is told, and restarts it in one step.
 func TestField_surroundings02_gone(t *testing.T) {
 	w := newWorld(t)
 	r, asked := answering(t, http.StatusGone)
@@ -207,7 +207,8 @@ func TestField_surroundings02_gone(t *testing.T) {
 	<-asked
 }
 
-// A receiver that asks for a pause gets it, from the next leader too, whatever happens meanwhile; whoever changes the webhook ends it.
+// A receiver that asks for a pause gets it, from the next leader too, whatever happens meanwhile; a change of the webhook ends the
+// pause.
 func TestField_surroundings02_retryAfter(t *testing.T) {
 	for name, c := range map[string]struct {
 		status int
@@ -299,7 +300,7 @@ func TestField_surroundings03(t *testing.T) {
 func TestField_surroundings05_rawBody(t *testing.T) {
 	w := newWorld(t)
 	secret := make(chan []byte, 1)
-	right := make(chan [2]bool, 1) // over the raw body, and over the same JSON written anew
+	right := make(chan [2]bool, 1) // over the raw body, and over the same JSON serialized again
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		var anew bytes.Buffer

@@ -12,21 +12,21 @@ import (
 	"time"
 )
 
-// Letter is what one POST brings.
+// Letter is the content of one POST.
 type Letter struct {
 	ID   string // the same each time it is tried
 	Body []byte
 }
 
-// Answer is what a receiver said.
+// Answer is a receiver's response.
 type Answer struct {
 	Status int
-	After  time.Duration // when it wants to be asked again, as Retry-After says; 0: it does not say
-	Leads  string        // where a redirect leads, which nobody follows
+	After  time.Duration // from Retry-After; 0: not given
+	Leads  string        // the target of a redirect, which is not followed
 }
 
-// Post makes one try, signed with each key, and returns the answer; an error where there was none. It never has the address, which may hold a
-// password.
+// Post makes one attempt, signed with each key, and returns the response, or an error if there was none. The error never contains the
+// address, which may hold a password.
 func Post(ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, letter Letter) (Answer, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(letter.Body))
 	if err != nil {
@@ -64,7 +64,7 @@ func retryAfter(header http.Header, now time.Time) time.Duration {
 
 const day = 24 * time.Hour
 
-// leads returns where a redirect leads, without what may be secret.
+// leads returns the target of a redirect, without parts that may be secret.
 func leads(response *http.Response) string {
 	if response.StatusCode/100 != 3 {
 		return ""

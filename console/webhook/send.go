@@ -16,15 +16,15 @@ import (
 
 const (
 	patience = 15 * time.Second // for one answer
-	againMin = time.Second      // between tries, while the receiver is in trouble; as long as it has been already, up to againMax
+	againMin = time.Second      // between tries while the receiver fails: as long as it has failed so far, up to againMax
 	againMax = 10 * time.Minute
-	quietMax = time.Hour        // the longest that a receiver can ask for with Retry-After: what ends somebody's access waits, too
+	quietMax = time.Hour        // the longest Retry-After that is honored: it also delays events that end access
 	batch    = 100              // events that are read at once, and acknowledged
-	longest  = time.Second      // without an acknowledgement, while events are taken
-	idle     = 30 * time.Second // between looks at a webhook for which there is nothing
+	longest  = time.Second      // between acknowledgements, while events are accepted
+	idle     = 30 * time.Second // between polls for an idle webhook
 )
 
-// typeSnapshot tells a receiver that events before the next ones are not kept any more.
+// typeSnapshot tells a receiver that it missed events that have expired.
 const typeSnapshot = "snapshot.needed"
 
 // senders are the webhooks that this node sends to, each in a goroutine of its own: a receiver that is down delays nobody else.
@@ -41,7 +41,7 @@ type hookKey struct {
 
 func newSenders() *senders { return &senders{busy: make(map[hookKey]bool)} }
 
-// Run begins to send to the webhooks to which nobody sends yet. What it begins goes on for as long as leads says so, and ctx lasts.
+// Run starts a sender for each webhook that has none. They run while leads returns true and ctx lasts.
 func (s *Service) Run(ctx context.Context, leads func() bool) error {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *Service) Run(ctx context.Context, leads func() bool) error {
 	return nil
 }
 
-// Wait waits for what Run began.
+// Wait waits for the senders that Run started.
 func (s *Service) Wait() { s.work.Wait() }
 
 func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
@@ -70,7 +70,7 @@ func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
 	}()
 	var ahead *passing
 	for ctx.Err() == nil && leads() {
-		view, err := s.Viewer.View(ctx, state.Confirmed()) // what another leader delivered counts
+		view, err := s.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
 		if err != nil {
 			sleep(ctx, againMin)
 			continue
@@ -80,7 +80,7 @@ func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
 			return
 		}
 		if ahead == nil {
-			ahead = &passing{upTo: w.Cursor, outdated: make(map[string]bool), quiet: w.Resume} // what the last leader was asked for holds
+			ahead = &passing{upTo: w.Cursor, outdated: make(map[string]bool), quiet: w.Resume} // a Retry-After that the last leader got still applies
 		}
 		var pause time.Duration
 		if !ahead.isQuiet(s.Now()) {
@@ -94,8 +94,8 @@ func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
 	}
 }
 
-// pause waits before a webhook is tried again, unless it is changed. What ends somebody's access does not wait, as long as the receiver answers
-// and has not asked for quiet.
+// pause waits before the next attempt, unless the webhook is changed. Events that end access do not wait, as long as the receiver responds and
+// has sent no Retry-After.
 func (s *Service) pause(ctx context.Context, w *directory.Webhook, pause time.Duration, ahead *passing, leads func() bool) {
 	end, answers, again := time.Now().Add(pause), true, true
 	for ctx.Err() == nil && leads() {
@@ -127,7 +127,7 @@ func sleep(ctx context.Context, pause time.Duration) {
 	}
 }
 
-// advance sends what comes next, in order, and acknowledges it. It returns since when the receiver takes none; 0 if it does.
+// advance sends the next events in order, and acknowledges them. It returns since when the receiver has failed; 0 if it works.
 func (s *Service) advance(ctx context.Context, w *directory.Webhook, ahead *passing) directory.Time {
 	page, err := s.next(ctx, w)
 	if err != nil {
@@ -166,12 +166,12 @@ func (s *Service) advance(ctx context.Context, w *directory.Webhook, ahead *pass
 	return ack.Failing
 }
 
-// next returns what comes next; nothing, after a while, if there is none. A receiver that was down for longer than events are kept is told to read a snapshot.
+// next returns the next events, or none after a timeout. A receiver that was down for longer than the retention is told to read a snapshot.
 func (s *Service) next(ctx context.Context, w *directory.Webhook) (events.Page, error) {
 	at := readerFor(w)
 	page, err := s.Events.After(ctx, at, w.Cursor, events.Want{Size: batch, Logs: w.WantsLogs()})
 	if err == nil && len(page.Events) == 0 {
-		s.Events.Wait(ctx, page.View.Seq(), idle) // for an event, or for another choice about the webhook
+		s.Events.Wait(ctx, page.View.Seq(), idle) // for an event, or for a change of the webhook
 	}
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
@@ -181,19 +181,19 @@ func (s *Service) next(ctx context.Context, w *directory.Webhook) (events.Page, 
 	return events.Page{Events: []events.Placed{needed}}, err
 }
 
-// passing is what has been sent before its turn, because it ends somebody's access, while an earlier event was refused; and what the receiver
-// asked for.
+// passing tracks the events that were sent early, because they end access, while an earlier event was refused. It also holds the receiver's
+// Retry-After.
 type passing struct {
-	upTo     directory.EventPosition // all until there was looked at
-	refused  []events.Placed         // and this was refused, too: it is tried again with the next pause
+	upTo     directory.EventPosition // all events up to here were examined
+	refused  []events.Placed         // early events that were refused too: retried in the next pause
 	quiet    directory.Time          // nothing is sent before
-	outdated map[string]bool         // people of whom an older event came after that: they are passed again
-	before   directory.EventPosition // until there only they are
+	outdated map[string]bool         // people for whom an older event was sent afterwards: their early events are sent again
+	before   directory.EventPosition // up to here, only their events are sent again
 }
 
 func (p *passing) isQuiet(now time.Time) bool { return now.Before(p.quiet.UTC()) }
 
-// behind lets pass what comes behind an event that is refused.
+// behind prepares a search for urgent events after a refused one.
 func (p *passing) behind(refused directory.EventPosition) {
 	if p.before.Before(p.upTo) {
 		p.before = p.upTo
@@ -203,7 +203,7 @@ func (p *passing) behind(refused directory.EventPosition) {
 	}
 }
 
-// next reports whether an event, the next one, has not passed yet, or has to once more.
+// next reports whether the next event has not been sent early yet, or must be sent again.
 func (p *passing) next(event *events.Placed) bool {
 	p.upTo = event.Place
 	if p.before.Before(event.Place) {
@@ -213,8 +213,8 @@ func (p *passing) next(event *events.Placed) bool {
 	return event.User != nil && p.outdated[event.User.ID]
 }
 
-// endsAccess reports whether an event says that somebody may not come in any more, and that is still so: what gave the access back since may
-// have been taken already, and would not come again. The view must not be older than the event.
+// endsAccess reports whether an event ends a person's access, and the access has not been restored since. An event that restored it may have
+// been delivered already, and would not be sent again. The view must not be older than the event.
 func endsAccess(view *state.View, event *events.Placed) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -230,12 +230,12 @@ func endsAccess(view *state.View, event *events.Placed) bool {
 	return !ok || event.Kind == directory.UserDeactivated && !user.Active
 }
 
-// maxPassing bounds what is tried again and again beside the event whose turn it is.
+// maxPassing limits the early events that are retried in addition to the refused one.
 const maxPassing = 100
 
-// urgent sends what ends somebody's access and comes behind an event that is refused: first, if again, what was refused itself. It reports
-// whether the receiver answers. All of it comes again in its turn; until then it has ids of its own, or the receiver would take that for a
-// repetition, and an older event would have the last word.
+// urgent sends the events that end access and wait behind a refused one. If again is set, it first retries those that were refused
+// themselves. It reports whether the receiver responds. All of them are sent again in their turn. The early copies have their own ids;
+// otherwise the receiver would drop the later copy as a duplicate, and an older event would win.
 func (s *Service) urgent(ctx context.Context, w *directory.Webhook, view *state.View, ahead *passing, again bool) (answers bool) {
 	var tries []directory.Delivery
 	send := func(event events.Placed) bool {
@@ -278,7 +278,8 @@ func (s *Service) urgent(ctx context.Context, w *directory.Webhook, view *state.
 	return true
 }
 
-// acknowledge notes what was tried, how far the webhook is, and until when it is to be quiet. If that is lost, the same events come again.
+// acknowledge records the attempts, the webhook's position, and until when it must wait. If this write is lost, the same events are sent
+// again.
 func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, ahead *passing) {
 	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel && ahead.isQuiet(s.Now()) {
 		ack.Resume = ahead.quiet
@@ -290,7 +291,7 @@ func (s *Service) stamp() directory.Time { return directory.Time(s.Now().UnixMic
 
 func taken(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
 
-// try makes one try to hand over an event, and notes when the receiver wants the next one.
+// try makes one attempt to deliver an event, and records the receiver's Retry-After.
 func (s *Service) try(ctx context.Context, w *directory.Webhook, event *events.Placed, ahead *passing) directory.Delivery {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -332,7 +333,7 @@ func (s *Service) keysOf(w *directory.Webhook) (keys []Key, err error) {
 	return keys, nil
 }
 
-// readerFor is as whom the feed is read for a webhook.
+// readerFor returns the caller on whose behalf a webhook's feed is read.
 func readerFor(w *directory.Webhook) api.At {
 	return api.At{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
 }

@@ -250,7 +250,7 @@ func TestWebhook_passingMeanwhile(t *testing.T) {
 	r.await(t, "user.deleted ada")
 }
 
-// What ends somebody's access is held back by nobody else's, also if that is refused as well; and the log has every try.
+// An event that ends one person's access does not wait for another's, even if that is refused too; and the log has every attempt.
 func TestWebhook_passingRefused(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	healed := false
@@ -359,7 +359,7 @@ func TestWebhook_rotateAndReplay(t *testing.T) {
 	}
 }
 
-// What a webhook cannot be.
+// Invalid webhooks.
 func TestWebhook_refused(t *testing.T) {
 	w := newWorld(t)
 	for name, c := range map[string]struct {

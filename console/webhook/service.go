@@ -40,7 +40,7 @@ type Service struct {
 // New makes a Service.
 func New(deps Deps) *Service { return &Service{Deps: deps, senders: newSenders()} }
 
-// Operations lists those of the API that the service runs, for each organization and for the region.
+// Operations lists the API operations that the service runs, for each organization and for the region.
 func (s *Service) Operations() (all []api.Bound) {
 	for _, do := range []api.WebhookOperations{api.Do.WebhookOperations, api.Do.Region.WebhookOperations} {
 		all = append(all,
@@ -106,7 +106,7 @@ func (s *Service) find(ctx context.Context, at api.At) (*directory.Webhook, erro
 	return w, nil
 }
 
-// Create makes a webhook, which gets what happens from now on. Errors: KindInvalid with the field, KindNotFound, KindTooLarge.
+// Create creates a webhook, which gets all events from now on. Errors: KindInvalid with the field, KindNotFound, KindTooLarge.
 func (s *Service) Create(ctx context.Context, at api.At, in api.WebhookFields) (api.CreatedWebhook, error) {
 	w := &directory.Webhook{ID: directory.WebhookID(s.NewID()), Organization: directory.OrganizationID(at.Organization)}
 	if err := s.choose(at, w, &in); err != nil {
@@ -124,7 +124,7 @@ func (s *Service) Create(ctx context.Context, at api.At, in api.WebhookFields) (
 	return api.CreatedWebhook{Webhook: made, Secret: api.Secret(secret.Reveal())}, err
 }
 
-// choose gives a webhook the chosen fields, if it can have them.
+// choose validates the fields and sets them on a webhook.
 func (s *Service) choose(at api.At, w *directory.Webhook, in *api.WebhookFields) error {
 	before, listed := w.URL, w.Attributes
 	w.WebhookFields = directory.WebhookFields(*in)
@@ -145,7 +145,7 @@ func (s *Service) choose(at api.At, w *directory.Webhook, in *api.WebhookFields)
 	switch {
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
 		return directory.Errorf(directory.KindInvalid, "url", "url must be an https address without a fragment")
-	case u.User != nil && w.URL != before: // one that is there already can still be paused
+	case u.User != nil && w.URL != before: // an existing webhook can still be paused
 		return directory.Errorf(directory.KindInvalid, "url", "url must have no name or password before the host: events are signed instead, and the signature tells that they are ours")
 	}
 	return nil
@@ -167,7 +167,7 @@ func (s *Service) place(w *directory.Webhook) seal.Place {
 	return w.ID.SecretRow().In(s.Identity.Region, s.Identity.Cluster, w.Organization)
 }
 
-// put writes a webhook over the version that it has, and lets it go on from another place if one is given.
+// put stores a webhook if its version is current, and moves it to another position if one is given.
 func (s *Service) put(ctx context.Context, at api.At, w *directory.Webhook, from *directory.EventPosition) (command.Result, error) {
 	p := &command.PutWebhook{ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 	if from != nil {
@@ -176,7 +176,7 @@ func (s *Service) put(ctx context.Context, at api.At, w *directory.Webhook, from
 	return s.Propose(ctx, at, p)
 }
 
-// change changes a copy of the present record, again while others are faster.
+// change changes a copy of the current record, and retries after a conflict.
 func (s *Service) change(ctx context.Context, at api.At, change func(*directory.Webhook) (*directory.EventPosition, error)) (api.Webhook, error) {
 	err := ledger.UntilFresh(func() error {
 		present, err := s.find(ctx, at)
@@ -208,8 +208,8 @@ func (s *Service) Update(ctx context.Context, at api.At, in api.Patch[api.Webhoo
 	})
 }
 
-// RotateSecret gives a webhook a new secret, this once. The one before signs too until FinishRotation. Errors: KindNotFound; KindConflict while a
-// rotation is under way.
+// RotateSecret gives a webhook a new secret, which is returned only once. The old secret also signs until FinishRotation. Errors: KindNotFound;
+// KindConflict during a rotation.
 func (s *Service) RotateSecret(ctx context.Context, at api.At, _ api.None) (made api.CreatedWebhook, err error) {
 	made.Webhook, err = s.change(ctx, at, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if len(w.Previous) > 0 {
@@ -231,8 +231,8 @@ func (s *Service) FinishRotation(ctx context.Context, at api.At, _ api.None) (ap
 	})
 }
 
-// Replay lets a webhook go on from another place. Errors: KindInvalid, KindNotFound; KindGone for events that are not kept any more; KindConflict
-// when nothing is refused that could be passed over.
+// Replay moves a webhook to another position. Errors: KindInvalid, KindNotFound; KindGone for expired events; KindConflict if there is no refused
+// event to skip.
 func (s *Service) Replay(ctx context.Context, at api.At, in api.WebhookReplay) (api.Webhook, error) {
 	return s.change(ctx, at, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if in.Skip == (in.After != "") {
@@ -260,10 +260,10 @@ func (s *Service) Delete(ctx context.Context, at api.At, _ api.None) (api.None, 
 	return api.None{}, err
 }
 
-// typeTest is the type of an event that tells nothing.
+// typeTest is the type of a test event.
 const typeTest = "webhook.test"
 
-// Test sends an event that tells nothing, and says what came back. Errors: KindNotFound.
+// Test sends a test event, and returns the response. Errors: KindNotFound.
 func (s *Service) Test(ctx context.Context, at api.At, _ api.None) (api.Delivery, error) {
 	w, err := s.find(ctx, at)
 	if err != nil {

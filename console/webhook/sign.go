@@ -22,16 +22,16 @@ const (
 
 const (
 	prefixSecret = "whsec_"
-	minKey       = 24 // the least that Standard Webhooks takes, in bytes
+	minKey       = 24 // the minimum of Standard Webhooks, in bytes
 )
 
 // Key signs.
 type Key []byte
 
-// eitherAlphabet is for secrets that were made for addresses.
+// eitherAlphabet also accepts secrets in URL-safe base64.
 var eitherAlphabet = strings.NewReplacer("-", "+", "_", "/", "=", "")
 
-// ParseKey reads a secret: base64, as `openssl rand -base64 32` makes it, behind whsec_ or not.
+// ParseKey parses a secret: base64, as from `openssl rand -base64 32`, with or without the prefix whsec_.
 func ParseKey(secret seal.Secret) (Key, error) {
 	key, err := base64.RawStdEncoding.DecodeString(eitherAlphabet.Replace(strings.TrimPrefix(secret.Reveal(), prefixSecret)))
 	if err != nil || len(key) < minKey {

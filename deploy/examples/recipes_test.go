@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What a recipe may ask a developer to write, apart from imports, comments and empty lines, and how large its page may be.
+// Limits for the code of a recipe, without imports, comments and empty lines, and for the size of its page.
 const (
 	maxCodeLines = 25
 	maxColumns   = 140

@@ -29,11 +29,10 @@ const (
 	CodeNoRequestURI        Code = "request_uri_not_supported"
 )
 
-// Error is a refusal in the words of OAuth 2.0. Anything else that an authorization server returns is a *directory.Error, most often
-// KindUnavailable.
+// Error is an OAuth 2.0 error. Any other error of an authorization server is a *directory.Error, usually KindUnavailable.
 type Error struct {
 	Code   Code
-	Detail string // a sentence for who made or set up the client; printable ASCII without quotation marks and backslashes
+	Detail string // a sentence for the client's developer; printable ASCII without quotation marks and backslashes
 	// Redirect is where the browser takes the error. Empty: the redirect URI is not known to be the client's own, so the person has
 	// to be told (RFC 6749 §4.1.2.1).
 	Redirect string
@@ -42,7 +41,7 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return string(e.Code) + ": " + e.Detail }
 
-// Refuse returns an Error whose detail is formatted, and fit to be sent.
+// Refuse returns an Error with a formatted and sanitized detail.
 func Refuse(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Detail: strings.Map(printable, fmt.Sprintf(format, args...))}
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Request is a form post of a client: what HTTP brought, not yet believed.
+// Request is a client's form post, not yet validated.
 type Request struct {
 	Authorization string     // the header
 	Form          url.Values // of the body alone: credentials must not be in an address (RFC 6749 §2.3.1)
 }
 
-// Once wants each parameter at most once (RFC 6749 §3.1, §3.2).
+// Once refuses repeated parameters (RFC 6749 §3.1, §3.2).
 func Once(values url.Values) error {
 	for name, list := range values {
 		if len(list) > 1 {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// verdict is what the address tables say.
+// verdict is the classification of an address.
 type verdict int
 
 const (
@@ -15,8 +15,8 @@ const (
 	forbidden
 )
 
-// forbiddenRanges are special-use (IANA special-purpose registries, RFC 6890)
-// or lead into an IPv4 address that is not looked at. No allow-list opens them.
+// forbiddenRanges are special-use (IANA special-purpose registries, RFC 6890) or embed an IPv4 address that is not checked. No
+// allow-list opens them.
 func forbiddenRanges() []netip.Prefix {
 	return prefixes(
 		"0.0.0.0/8",          // this network
@@ -57,7 +57,7 @@ func prefixes(texts ...string) []netip.Prefix {
 	return list
 }
 
-// addressBook answers what an address is; the tables are parsed once.
+// addressBook classifies addresses; the tables are parsed once.
 type addressBook struct {
 	forbidden []netip.Prefix
 	private   []netip.Prefix
@@ -93,8 +93,8 @@ func (b addressBook) classify(addr netip.Addr) verdict {
 	}
 }
 
-// Opens reports whether listing a network among the private ones that may be called (Config.AllowPrivate) can have an effect: loopback,
-// link-local and other special-use networks stay shut.
+// Opens reports whether adding a network to Config.AllowPrivate can have an effect: loopback, link-local and other special-use networks
+// stay blocked.
 func Opens(network netip.Prefix) bool {
 	book := newAddressBook()
 	network = network.Masked()

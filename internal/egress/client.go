@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	defaultConnect  = 5 * time.Second // two tries of a name server, or two packets of a connection, that were lost
+	defaultConnect  = 5 * time.Second // enough for two lost DNS queries, or two lost packets of a connection
 	defaultHeader   = 10 * time.Second
 	defaultTotal    = 15 * time.Second
 	defaultMaxBody  = 768 << 10
@@ -40,7 +40,7 @@ type Config struct {
 	AllowLoopback bool            // development and tests: loopback, any port
 	AllowHTTP     bool            // development and tests: http and port 80 as well
 	AllowPorts    []uint16        // beside 443
-	Ports         func() []uint16 // likewise, as they are when an address is called; nil = none
+	Ports         func() []uint16 // likewise, read at each call; nil = none
 	RootCAs       *x509.CertPool  // nil = the system's
 
 	ConnectTimeout time.Duration // resolve and connect, and again for TLS; 0 = 5 s
@@ -51,11 +51,10 @@ type Config struct {
 	UserAgent string // says who calls; empty = "Domicile"
 
 	Resolver *net.Resolver              // tests: finds the addresses of hosts; nil = the process's
-	Last     func(netip.AddrPort) error // tests: asked after the guard, before a connection is opened; nil = nobody is
+	Last     func(netip.AddrPort) error // tests: called after the guard, before a connection is opened; may be nil
 }
 
-// Client is the guarded way out. Safe for concurrent use; make one and share
-// it.
+// Client is the guarded client for outgoing calls. Safe for concurrent use; create one and share it.
 type Client struct {
 	cfg       Config
 	addresses addressBook
@@ -81,12 +80,12 @@ func New(cfg Config) *Client {
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		ForceAttemptHTTP2:      true, // tenants share hosts, so there is no bound for each: callers have theirs for each tenant
+		ForceAttemptHTTP2:      true, // tenants share hosts, so there is no limit per host: callers limit per tenant
 		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
 		MaxIdleConns:           idleConnections,
 		MaxIdleConnsPerHost:    idlePerHost,
 		IdleConnTimeout:        30 * time.Second,
-		DisableCompression:     true, // sizes mean what they say
+		DisableCompression:     true, // so that size limits apply to the real size
 	}
 	c.http = &http.Client{
 		Transport:     guard{c},
@@ -112,8 +111,8 @@ func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, e
 	return c.dialer.DialContext(Counting(ctx, c.cfg.Kind, address), network, address)
 }
 
-// Permits looks whether a URL leads to an address that may be called, without calling it. What it leads to when it is called is
-// judged again. Its errors are *Error: ErrRefusedURL, ErrRefusedAddress, or why its host has no address.
+// Permits checks whether a URL resolves to an allowed address, without calling it. The address is checked again at each call. Its
+// errors are *Error: ErrRefusedURL, ErrRefusedAddress, or why its host has no address.
 func (c *Client) Permits(ctx context.Context, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil {

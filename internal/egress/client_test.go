@@ -102,7 +102,7 @@ func TestAttack38_refusals(t *testing.T) {
 			tt.cfg.Resolver = names
 			c := open(t, tt.cfg)
 			var v any
-			err := c.Permits(t.Context(), tt.url) // what is nobody's here is judged, and not called
+			err := c.Permits(t.Context(), tt.url) // an address that no test serves is checked, not called
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)
 			}

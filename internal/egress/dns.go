@@ -14,14 +14,14 @@ import (
 
 const (
 	defaultDNSTimeout = 5 * time.Second
-	maxRecords        = 20  // of one answer; more are not looked at
+	maxRecords        = 20  // per answer; further ones are ignored
 	maxRecord         = 512 // bytes of one
 )
 
-// DNSConfig says who is asked about names.
+// DNSConfig lists the resolvers.
 type DNSConfig struct {
 	Servers []string      // host:port of recursive resolvers, each of which is asked; none = the system's, as one
-	Timeout time.Duration // of a question to all of them; 0 = 5 s
+	Timeout time.Duration // of a query to all of them; 0 = 5 s
 }
 
 // Resolver reads TXT records. Safe for concurrent use. The servers are the operator's choice, not a tenant's: they may be at
@@ -31,7 +31,7 @@ type Resolver struct {
 	servers []*net.Resolver
 }
 
-// NewResolver returns a resolver. Servers that are no host:port are an error.
+// NewResolver returns a resolver. A server that is not host:port is an error.
 func NewResolver(cfg DNSConfig) (*Resolver, error) {
 	r := &Resolver{timeout: positive(cfg.Timeout, defaultDNSTimeout)}
 	for _, server := range cfg.Servers {
@@ -55,7 +55,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 // Answer is what one server said about a name.
 type Answer struct {
 	Records []string // each one's strings joined (RFC 7208 §3.3), bounded in number and length; none: the server knows of none
-	Err     error    // the server did not answer, or not so that one could tell; its text is fit for tenants
+	Err     error    // the server gave no usable answer; the text is safe to show to tenants
 }
 
 // TXT asks every server for the TXT records of an absolute name, all at once. The answers are in the order of the servers.

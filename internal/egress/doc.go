@@ -1,10 +1,7 @@
-// Package egress is the one guarded way out of a node: an HTTP client for
-// addresses that tenants choose, which can reach the public internet only, and
-// a resolver that asks the operator's DNS servers about names that tenants
-// choose. It also counts whom the node calls, for the residency report.
+// Package egress guards the outgoing calls of a node. It has an HTTP client for addresses that tenants choose, which reaches only the
+// public internet, and a resolver that asks the operator's DNS servers about names that tenants choose. It also counts the node's
+// calls, for the residency report.
 //
-// It never connects to a special-use address (the address that is dialled is
-// what is checked, so DNS rebinding gains nothing), never follows a redirect,
-// never uses a proxy from the environment, and never reads an answer without
-// bounds of time and size.
+// It never connects to a special-use address (the dialled address is checked, so DNS rebinding gains nothing), never follows a
+// redirect, never uses a proxy from the environment, and never reads a response without limits of time and size.
 package egress

@@ -29,8 +29,7 @@ type StatusError struct{ Code int }
 // Error returns the status code only.
 func (e *StatusError) Error() string { return fmt.Sprintf("unexpected status %d", e.Code) }
 
-// MemberError is a member of a JSON document that has another type than it
-// should. Its name is the reader's, not the document's.
+// MemberError is a member of a JSON document with the wrong type. Its name comes from the reader's type, not from the document.
 type MemberError struct{ Name string }
 
 // Error names the member.
@@ -48,8 +47,7 @@ func (e *Error) Error() string { return e.Reason.Error() }
 // Unwrap returns both, so errors.Is finds the reason.
 func (e *Error) Unwrap() []error { return []error{e.Reason, e.Cause} }
 
-// explain turns what the HTTP stack says into an *Error. A caller's own
-// cancellation stays recognizable as such.
+// explain turns an error of the HTTP stack into an *Error. A caller's own cancellation stays recognizable as such.
 func explain(err error) error {
 	var known *Error
 	if err == nil || errors.As(err, &known) {

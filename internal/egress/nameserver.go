@@ -15,15 +15,14 @@ import (
 const (
 	nextServer    = time.Second // until the next name server is asked too
 	rounds        = 2           // in which each of them is asked: a packet may be lost
-	silenceMemory = time.Minute // for which one that did not answer comes last
+	silenceMemory = time.Minute // for how long a silent server is asked last
 	resolvConf    = "/etc/resolv.conf"
 )
 
-// nameservers are recursive name servers that stand for each other. The Go resolver gives each of them five seconds before it
-// asks the next one, which is longer than a connection may take. Here the next one is asked after a second, while those before it
-// may still answer.
+// nameservers are interchangeable recursive name servers. The Go resolver waits five seconds for each before it asks the next, which is
+// longer than a connection may take. Here the next one is asked after a second, while the earlier ones may still answer.
 type nameservers struct {
-	list  func() []netip.AddrPort // in the order of preference; none: whom the Go resolver chooses
+	list  func() []netip.AddrPort // in order of preference; none: the Go resolver's choice
 	after time.Duration           // until the next one is asked too
 
 	mu     sync.Mutex
@@ -38,7 +37,7 @@ func newNameservers(list func() []netip.AddrPort) *nameservers {
 // providers and mail servers while the first name server is silent.
 func SystemResolver() *net.Resolver {
 	resolver := newNameservers(systemServers).resolver()
-	resolver.PreferGo = false // where the system wants its own, it is asked
+	resolver.PreferGo = false // use the system's own resolver where it requires that
 	return resolver
 }
 
@@ -61,7 +60,7 @@ func (n *nameservers) dial(ctx context.Context, network, address string) (net.Co
 	return &question{UDPConn: socket, servers: servers, after: n.after, note: n.note}, nil
 }
 
-// order returns whom to ask; those that were of no help lately come last.
+// order returns the servers to ask; those that failed recently come last.
 func (n *nameservers) order() []netip.AddrPort {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -76,7 +75,7 @@ func (n *nameservers) order() []netip.AddrPort {
 	return servers
 }
 
-// note remembers who answered, and who was asked before and was of no help.
+// note records which server answered, and which earlier ones failed.
 func (n *nameservers) note(answered netip.AddrPort, silent []netip.AddrPort) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -84,7 +83,7 @@ func (n *nameservers) note(answered netip.AddrPort, silent []netip.AddrPort) {
 	for _, server := range silent {
 		n.silent[server] = time.Now()
 	}
-	if len(n.silent) > 100 { // of name servers that the system had one after the other
+	if len(n.silent) > 100 { // the system's name servers may keep changing
 		clear(n.silent)
 	}
 }
@@ -101,7 +100,7 @@ type question struct {
 	later   []*time.Timer
 }
 
-// Write asks the first server, and has the others asked while there is no answer.
+// Write queries the first server, and then the others while there is no answer.
 func (q *question) Write(message []byte) (int, error) {
 	message = bytes.Clone(message)
 	q.message = message
@@ -111,7 +110,7 @@ func (q *question) Write(message []byte) (int, error) {
 	}
 	n, err := q.ask(message, q.servers[0])
 	if err != nil && len(q.later) > 0 {
-		return len(message), nil // there is no way to this one now; there may be one to the next
+		return len(message), nil // this server is unreachable; the next may not be
 	}
 	return n, err
 }
@@ -121,7 +120,7 @@ func (q *question) ask(message []byte, server netip.AddrPort) (int, error) {
 	return q.WriteToUDPAddrPort(message, server)
 }
 
-// Read returns what one of the servers answers; that one cannot is an answer if no other one can. The resolver judges the rest.
+// Read returns the first answer. A server's failure is returned only if all others fail too. The resolver validates the rest.
 func (q *question) Read(answer []byte) (int, error) {
 	for {
 		n, from, err := q.ReadFromUDPAddrPort(answer)
@@ -151,7 +150,7 @@ const (
 	refused       = 5
 )
 
-// plain returns an address as it compares: mapped ones are IPv4, and the name of a zone has two spellings.
+// plain normalizes an address for comparison: mapped ones become IPv4, and a zone has two spellings.
 func plain(a netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
 }

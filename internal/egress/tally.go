@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Kind says why a node calls somebody.
+// Kind is the purpose of an outgoing call.
 type Kind string
 
 // Every connection that a node opens has one of these kinds.
@@ -27,7 +27,7 @@ const (
 	ToTelemetry   Kind = "telemetry"
 )
 
-// Called counts whom this process has called. There is one, as there is one net.DefaultResolver.
+// Called counts the outgoing calls of this process. It is global, like net.DefaultResolver.
 var Called = NewTally()
 
 // Counting returns a context under which Called counts each address that is dialled, whether or not it answers.

@@ -28,13 +28,13 @@ type Provider struct {
 	DomainClaim string `json:"domain_claim"`
 	// Certificate: private_key_jwt takes a certificate that was uploaded, instead of keys that the provider fetches.
 	Certificate bool `json:"certificate"`
-	// NoPromptLogin: prompt=login (OpenID Connect Core §3.1.2.1) is not among those that the provider takes. It may answer one that it does not
-	// take with a page of its own, from which nobody comes back.
+	// NoPromptLogin: the provider does not support prompt=login (OpenID Connect Core §3.1.2.1). It may respond to an unsupported prompt with
+	// its own error page, and never redirect back.
 	NoPromptLogin bool `json:"no_prompt_login"`
-	// Failures say what its error descriptions mean, by how they begin.
+	// Failures classify its error descriptions by prefix.
 	Failures map[string]Failure `json:"failures"`
 
-	Checked string      `json:"checked"` // the day on which its words were last compared with its documentation
+	Checked string      `json:"checked"` // the day on which its labels were last compared with its documentation
 	SignIn  SignInGuide `json:"sign_in"`
 	Sync    SyncGuide   `json:"sync"`
 }
@@ -72,11 +72,11 @@ type Failure string
 const (
 	FailureUnknown       Failure = ""
 	FailureNotAssigned   Failure = "not_assigned"   // the person is not assigned to our application there
-	FailureAccount       Failure = "account"        // the person's account is blocked, or kept out by a rule of the organization's
+	FailureAccount       Failure = "account"        // the person's account is blocked, or excluded by a policy of the organization
 	FailureConsent       Failure = "consent"        // nobody at the organization has consented to the application
-	FailureSecretExpired Failure = "secret_expired" // the client secret is past its life
-	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is not the client's
-	FailureExpired       Failure = "expired"        // the login page was open for too long, or beside another one; the next try finds the person signed in
+	FailureSecretExpired Failure = "secret_expired" // the client secret has expired
+	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is wrong
+	FailureExpired       Failure = "expired"        // the login page was open for too long, or in two tabs; the next try finds the person signed in
 )
 
 //go:embed providers.json
@@ -128,7 +128,7 @@ func (p *Provider) has(host, path string) bool {
 	return p.Path != "" && strings.Contains(path, p.Path)
 }
 
-// NameOf returns what people call the provider of an issuer: where it is not known, its host.
+// NameOf returns the name of an issuer's provider, or the issuer's host if the provider is unknown.
 func NameOf(issuer string) string {
 	if p := Of(issuer); !p.Other() {
 		return p.Name
@@ -139,7 +139,7 @@ func NameOf(issuer string) string {
 	return issuer
 }
 
-// Failure says what a provider's error description means. It comes from outside: only how it begins is looked at.
+// Failure classifies a provider's error description. The text is untrusted, so only its prefix is compared.
 func (p *Provider) Failure(description string) Failure {
 	for _, known := range []map[string]Failure{p.Failures, All[len(All)-1].Failures} {
 		for prefix, failure := range known { // any order: no prefix begins with another one

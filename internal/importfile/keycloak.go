@@ -33,7 +33,7 @@ type realmUser struct {
 	ID, Username, Email, FirstName, LastName string
 	Enabled                                  bool
 	ServiceAccountClientID                   string
-	Attributes                               map[string]any // lists of texts; a text in files that people wrote
+	Attributes                               map[string]any // lists of texts; a single text in hand-written files
 	Credentials                              []struct{ Type string }
 	FederatedIdentities                      []struct{ IdentityProvider, UserID string }
 	Groups, RealmRoles                       []string
@@ -84,7 +84,7 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 	return nil
 }
 
-// addTo adds the realm that is meant. Beside others that is never master, which has Keycloak's own administrators.
+// addTo adds the chosen realm. If there are several, that is never master, which has Keycloak's own administrators.
 func (k keycloak) addTo(p *Plan) error {
 	names := slices.Sorted(maps.Keys(k))
 	meant := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -160,7 +160,7 @@ func (m *realmMove) addAll() {
 	m.tellRest()
 }
 
-// tellRest says what else the realm has, or lacks.
+// tellRest reports what else the realm has, or lacks.
 func (m *realmMove) tellRest() {
 	at := Source{m.file, m.Realm}
 	if !slices.ContainsFunc(m.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
@@ -283,7 +283,7 @@ func (m *realmMove) placesOf(at Source, user *realmUser, o *Organization) (place
 	return places
 }
 
-// isOwnRole reports whether a role is none that Keycloak gives to everybody.
+// isOwnRole reports whether a role is not one of Keycloak's default roles.
 func isOwnRole(role string) bool {
 	return !strings.HasPrefix(role, "default-roles-") && role != "offline_access" && role != "uma_authorization"
 }

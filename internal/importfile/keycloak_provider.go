@@ -25,7 +25,7 @@ func (p *realmProvider) setting(name string) string {
 	return strings.TrimSpace(value)
 }
 
-// issuer is optional in Keycloak. Empty: nothing tells it.
+// issuer is optional in Keycloak. It is empty if it cannot be derived.
 func (p *realmProvider) issuer() string {
 	if p.ProviderID == "google" {
 		return "https://accounts.google.com"
@@ -42,7 +42,7 @@ func (p *realmProvider) issuer() string {
 	return ""
 }
 
-// secret is empty where the export has stars in its place, or the name under which a vault has it.
+// secret is empty if the export masks it with stars, or refers to a vault.
 func (p *realmProvider) secret() api.Secret {
 	secret := p.setting("clientSecret")
 	if strings.Trim(secret, "*") == "" || strings.HasPrefix(secret, "${") {
@@ -71,7 +71,7 @@ func (m *realmMove) addProvider(p *realmProvider, o *Organization) {
 	}
 	next := &Connection{at, api.NewConnection{ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly), Registration: api.Registration{
 		Name: cmp.Or(p.DisplayName, p.Alias), Issuer: p.issuer(), ClientID: p.setting("clientId"), AuthMethod: string(directory.AuthPost), Authoritative: p.TrustEmail,
-		JustInTime: p.FirstBrokerLoginFlowAlias == "" || p.FirstBrokerLoginFlowAlias == "first broker login", // a flow of their own may let nobody in
+		JustInTime: p.FirstBrokerLoginFlowAlias == "" || p.FirstBrokerLoginFlowAlias == "first broker login", // a custom flow may admit no new users
 	}}}
 	switch method := p.setting("clientAuthMethod"); {
 	case strings.HasPrefix(method, string(directory.AuthBasic)):

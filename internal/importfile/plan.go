@@ -13,13 +13,13 @@ import (
 	"domicile/internal/textfile"
 )
 
-// File is the content of a file, and what to call it.
+// File is the name and content of a file.
 type File struct {
 	Name    string
 	Content []byte
 }
 
-// Options are what the files do not say.
+// Options are the settings that do not come from the files.
 type Options struct {
 	Organization        string            // of rows that name none
 	CreateOrganizations bool              // that the rows of a table name
@@ -40,20 +40,20 @@ type Plan struct {
 	read    map[string]bool // the fields that a table had
 }
 
-// Source says where something stands in the files, and what it is called there.
+// Source is the location of an item in the files, and its name there.
 type Source struct {
 	Where string `json:"where"`
 	What  string `json:"what"`
 }
 
-// Finding is something that does not come.
+// Finding is something that is not imported.
 type Finding struct {
 	Source
-	Refused bool   `json:"refused"` // the row; otherwise a part of it, or what never comes
+	Refused bool   `json:"refused"` // the whole row; otherwise a part of it, or data that is never imported
 	Why     string `json:"why"`
 }
 
-// Organization is what one organization brings.
+// Organization is the imported data of one organization.
 type Organization struct {
 	Source
 	api.ImportOrganization
@@ -66,20 +66,20 @@ type Organization struct {
 	people map[key]*Person
 }
 
-// Connection is one to an identity provider.
+// Connection is a connection to an identity provider.
 type Connection struct {
 	Source
 	api.NewConnection
 }
 
-// Team is a team or group. Its places count in Organization.Teams.
+// Team is a team or group. Its positions are indexes into Organization.Teams.
 type Team struct {
 	Source
 	api.ImportTeam
 	name string // folded
 }
 
-// Person is a person. Their places count in Organization.Teams.
+// Person is a person. Their positions are indexes into Organization.Teams.
 type Person struct {
 	Source
 	api.ImportPerson
@@ -87,10 +87,10 @@ type Person struct {
 	inactive bool
 }
 
-// key is one of the things that two rows of the same team or person have in common.
+// key is a value by which two rows are recognized as the same team or person.
 type key struct{ field, value string }
 
-// Read reads files of any of the formats, which it tells by their content. The error is about a file that cannot be read at all.
+// Read reads files in any of the formats, which it detects from their content. The error is about a file that cannot be read at all.
 func Read(files []File, options Options) (*Plan, error) {
 	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), read: make(map[string]bool)}
 	var realms keycloak
@@ -167,7 +167,7 @@ func (p *Plan) usual() (*Organization, error) {
 	return p.organization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
-// organization returns the one that is meant, which is new if no row has named it before.
+// organization returns the named organization, and adds it if no earlier row has named it.
 func (p *Plan) organization(where string, named api.ImportOrganization) *Organization {
 	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
 	if o := p.known[byID]; o != nil && named.ReferenceID != "" {
@@ -249,7 +249,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	switch {
 	case same == nil:
 		same, o.People = next, append(o.People, next)
-	case next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != ""): // the identity provider's word counts
+	case next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != ""): // the identity provider's data wins
 		same.Source, same.Resource, same.name, same.inactive = next.Source, next.Resource, next.name, next.inactive
 	}
 	same.ID, same.ReferenceID, same.SCIMID = cmp.Or(same.ID, next.ID), cmp.Or(same.ReferenceID, next.ReferenceID), cmp.Or(same.SCIMID, next.SCIMID)

@@ -18,7 +18,7 @@ const (
 	enterpriseSchema = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 )
 
-// profile is what a file that is no SCIM says of a person.
+// profile is a person's data from a file that is not SCIM.
 type profile struct {
 	userName, externalID, email                      string
 	name, givenName, familyName                      string
@@ -29,7 +29,8 @@ type profile struct {
 
 type object = map[string]any
 
-// person returns one with the profile as a SCIM User. Without a user name and an address it has none, and stands for somebody who is there.
+// person returns a person with the profile as a SCIM User. Without a user name and an address, it has no resource and refers to an existing
+// person.
 func (f *profile) person(at Source, ids api.ImportPerson) *Person {
 	userName := cmp.Or(f.userName, f.email)
 	p := &Person{Source: at, ImportPerson: ids, name: directory.Fold(userName), inactive: f.inactive}
@@ -63,7 +64,7 @@ func filled(pairs ...string) object {
 	return o
 }
 
-// teamNamed returns one with the name as a SCIM Group. Without a name it stands for one that is there.
+// teamNamed returns a team with the name as a SCIM Group. Without a name it refers to an existing team.
 func teamNamed(where, name string, ids api.ImportTeam) *Team {
 	t := &Team{Source: Source{where, cmp.Or(name, ids.ReferenceID, ids.SCIMID)}, ImportTeam: ids, name: directory.Fold(name)}
 	if name != "" {

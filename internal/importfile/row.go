@@ -43,7 +43,7 @@ func (r *row) checkCells() error {
 	return nil
 }
 
-// checkIDs refuses ids that are not what the database has: they would lead to somebody else's row.
+// checkIDs refuses ids that a spreadsheet has changed: they could match another person's row.
 func (r *row) checkIDs() error {
 	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
 		if id := r.get(field); reformatted.MatchString(id) {
@@ -58,7 +58,7 @@ func (r *row) checkIDs() error {
 	return nil
 }
 
-// addRow adds what a row says: of an organization, its connection, a person, teams, and that the person is in these.
+// addRow adds the contents of a row: an organization, its connection, a person, teams, and the person's memberships.
 func (p *Plan) addRow(r *row) error {
 	if err := cmp.Or(r.checkCells(), r.checkIDs()); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	}
 }
 
-// person returns whom a row is about; nil: nobody.
+// person returns the person of a row, or nil.
 func (r *row) person() (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id")}
 	f := profile{
@@ -158,14 +158,14 @@ func (r *row) person() (*Person, error) {
 	return f.person(r.source(), ids), nil
 }
 
-// truths are the words of databases, and of spreadsheets in some languages.
+// truths are the spellings of booleans in databases, and in spreadsheets in some languages.
 var truths = map[string]bool{
 	"true": true, "t": true, "yes": true, "y": true, "1": true, "active": true, "enabled": true, "wahr": true, "ja": true, "aktiv": true, "vrai": true, "verdadero": true,
 	"false": false, "f": false, "no": false, "n": false, "0": false, "inactive": false, "disabled": false, "deactivated": false, "suspended": false,
 	"blocked": false, "falsch": false, "nein": false, "inaktiv": false, "faux": false, "falso": false,
 }
 
-// isSet reads a mark that is a truth, or the time at which it was set.
+// isSet parses a flag that is a boolean, or the time at which it was set.
 func isSet(cell string) bool {
 	return cell != "" && !slices.Contains([]string{"false", "f", "no", "n", "0", "falsch", "nein", "faux", "falso"}, plain(cell))
 }

@@ -17,7 +17,7 @@ import (
 type scimLists struct {
 	users, groups []*scimResource
 	unreadable    []Finding
-	totals        map[bool]int // how many the lists say that there are: of groups, of users, where a list has one kind
+	totals        map[bool]int // totalResults of groups and of users, for lists of one kind
 }
 
 // scimResource is a user or group: what ties it to others, and the rest.
@@ -32,7 +32,7 @@ type scimResource struct {
 	rest  json.RawMessage
 }
 
-// linked reports whether a resource says anything of memberships, if only that it has none.
+// linked reports whether a resource has a membership attribute, even an empty one.
 func (r *scimResource) linked() bool { return r.Members != nil || r.Groups != nil }
 
 type scimLink struct {
@@ -149,7 +149,7 @@ func (l *scimLists) addTo(p *Plan) error {
 	return errors.Join(l.complete("users", l.users, l.totals[false]), l.complete("groups", l.groups, l.totals[true]))
 }
 
-// complete refuses lists that lack pages. The identity provider would take who is missing for deleted, and could not deactivate them.
+// complete refuses lists that lack pages. The identity provider would treat missing users as deleted, and could not deactivate them.
 func (l *scimLists) complete(what string, resources []*scimResource, total int) error {
 	ids := make(map[scimID]bool, len(resources))
 	for _, r := range resources {
@@ -161,7 +161,8 @@ func (l *scimLists) complete(what string, resources []*scimResource, total int) 
 	return nil
 }
 
-// addMembers reads memberships from both sides, because services leave out either. Who is in no list may have come with an earlier import.
+// addMembers reads memberships from both sides, because services leave out either. A member that is in no list may come from an earlier
+// import.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
 		at, _ := o.addTeam(teamNamed(where, "", api.ImportTeam{SCIMID: string(id)})) // an id alone contradicts nothing

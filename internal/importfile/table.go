@@ -18,7 +18,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-// fields are what a table can say, each with its headers besides its own name. Headers are compared without case, spaces and punctuation.
+// fields are the fields of a table, each with its alternative headers. Headers are compared without case, spaces and punctuation.
 var fields = map[string]string{
 	"id":              "userid personid referenceid uid",
 	"email":           "mail emailaddress mailaddress useremail primaryemail workemail emailadresse",
@@ -60,7 +60,7 @@ var fields = map[string]string{
 	"scim_token_sha256": "scimtokenhash",
 }
 
-// Fields lists the names of what a table can say.
+// Fields lists the names of the fields of a table.
 func Fields() []string {
 	var names []string
 	for name := range fields {
@@ -79,7 +79,7 @@ func plain(header string) string {
 	}, header)
 }
 
-// decode returns a file as UTF-8. Lines that are not are in Windows-1252, as spreadsheets save them in the West.
+// decode returns a file as UTF-8. Lines that are not valid UTF-8 are read as Windows-1252, which Western spreadsheets use.
 func (p *Plan) decode(file File) ([]byte, error) {
 	if bytes.HasPrefix(file.Content, []byte("PK\x03\x04")) || bytes.HasPrefix(file.Content, []byte("\xD0\xCF\x11\xE0")) {
 		return nil, errors.New("is a workbook or an archive: save the sheet as CSV")
@@ -112,7 +112,7 @@ func (r *row) has(field string) bool {
 	return ok
 }
 
-// get returns a field, without what keeps a spreadsheet from changing it. What databases write for no value is empty.
+// get returns a field without its spreadsheet escaping. A database's spelling of NULL becomes empty.
 func (r *row) get(field string) string {
 	i, ok := r.columns[field]
 	if !ok || i >= len(r.cells) {
@@ -142,7 +142,7 @@ func newReader(content []byte, separator rune) *csv.Reader {
 	return r
 }
 
-// readTable finds separator and header by where most columns are known, and reads the rows below.
+// readTable picks the separator and header line with the most known columns, and reads the rows below.
 func (p *Plan) readTable(name string, content []byte) error {
 	separators := ",;\t|"
 	if named := separatorLine.FindSubmatch(content); named != nil {
@@ -234,7 +234,7 @@ func (p *Plan) columnsOf(header []string) (columns map[string]int, err error) {
 	return columns, err
 }
 
-// checkChosen wants each column that the options name in one of the tables at least.
+// checkChosen requires each column that the options name to be in at least one table.
 func (p *Plan) checkChosen() error {
 	for _, field := range Fields() {
 		if chosen := p.options.Columns[field]; chosen != "" && !p.read[field] {
@@ -244,7 +244,7 @@ func (p *Plan) checkChosen() error {
 	return nil
 }
 
-// checkHeader wants columns that rows can be told by, and says which are not read.
+// checkHeader requires columns that identify rows, and reports the columns that are not read.
 func (p *Plan) checkHeader(name string, header []string, columns map[string]int) error {
 	r := row{columns: columns}
 	for _, field := range Fields() {

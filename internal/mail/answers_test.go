@@ -53,7 +53,7 @@ func TestField_surroundings06_ownName(t *testing.T) {
 	}
 }
 
-// What is about us or a quota passes, what is about the recipient ends the letter.
+// An error about the sender or a quota is temporary; one about the recipient is permanent.
 func TestField_surroundings07_enhancedCodes(t *testing.T) {
 	for _, c := range []struct {
 		code     int
@@ -85,7 +85,7 @@ func TestField_surroundings07_enhancedCodes(t *testing.T) {
 	}
 }
 
-// Tokens come from the endpoint of the configuration, are used until shortly before their end, and are got anew once they are refused.
+// Tokens come from the configured endpoint, are used until shortly before they expire, and are fetched again after a refusal.
 func TestField_surroundings08_xoauth2(t *testing.T) {
 	settings, pool := certified()
 	made, life := 0, 3600

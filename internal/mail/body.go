@@ -9,14 +9,13 @@ import (
 	"domicile/internal/ui"
 )
 
-// frame is what all letters have around what they say.
+// frame is the layout that all letters share.
 type frame struct {
 	*ui.Brand
 	Region string // its name
 }
 
-// Picture returns the logo that letters show, in the size that they show it; nil: none. Few mail programs show a drawing, and some heed no
-// styles about size.
+// Picture returns the logo for letters in its display size, or nil. Few mail programs show SVG, and some ignore sizes in styles.
 func (f *frame) Picture() *ui.Logo {
 	const high, wide = 40, 220 // pixels at most
 	logo := f.Logo
@@ -53,7 +52,7 @@ func (l *Letter) html(around *frame) (string, error) {
 	return text.String(), err
 }
 
-// plain returns the letter as text, for those who read no HTML.
+// plain returns the letter as plain text.
 func (l *Letter) plain(around *frame) string {
 	var text strings.Builder
 	l.write(&text)
@@ -66,7 +65,7 @@ func (l *Letter) plain(around *frame) string {
 	return text.String()
 }
 
-// String returns what the letter says, without what all letters say.
+// String returns the letter's own text, without the frame.
 func (l *Letter) String() string {
 	var text strings.Builder
 	l.write(&text)

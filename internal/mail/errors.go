@@ -10,20 +10,19 @@ import (
 	"domicile/fsm/directory"
 )
 
-// What an error of Send says about the letter. One without any of these is about the mail server, and passes: no letter goes out
-// until then.
+// The errors of Send that are about the letter. Any other error is a temporary failure of the mail server, and affects all letters.
 var (
-	// ErrRefused: the mail server will never take the letter.
+	// ErrRefused: the mail server permanently refuses the letter.
 	ErrRefused error = directory.Errorf(directory.KindInvalid, "", "the letter was refused")
-	// ErrDenied: the mail server takes no letter of ours until somebody changes something here or there, such as the password.
+	// ErrDenied: the mail server refuses all our letters until the configuration is changed on either side, such as the password.
 	ErrDenied error = directory.Errorf(directory.KindForbidden, "", "it does not serve us")
-	// ErrPutOff: the mail server takes this letter later, as with greylisting or a full mailbox. Others may go out.
+	// ErrPutOff: the mail server defers this letter, as with greylisting or a full mailbox. Others can be sent.
 	ErrPutOff = errors.New("the letter has to come again")
-	// ErrUnanswered: the mail server has the letter and did not say whether it takes it. It may arrive twice if it is sent again.
+	// ErrUnanswered: the mail server received the letter but did not confirm it. It may arrive twice if it is sent again.
 	ErrUnanswered = errors.New("the mail server did not say whether it takes the letter")
 )
 
-// trouble is an error that says nothing about the letter. Of an answer of the server it keeps the codes.
+// trouble is an error that is not about the letter. From the server's response it keeps only the codes.
 func trouble(step string, err error) error {
 	answer, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
@@ -35,7 +34,8 @@ func trouble(step string, err error) error {
 	return fmt.Errorf("%s: the mail server answers %s: %w", step, codes(answer), ErrDenied)
 }
 
-// verdict is what the mail server said about the letter, nil if it takes it; or trouble, where the answer is not about the letter.
+// verdict returns the mail server's decision about the letter: nil if it was accepted, or trouble if the response is not about the
+// letter.
 func verdict(step string, err error) error {
 	answer, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
@@ -61,8 +61,8 @@ const (
 	policyStatus           = 7 // likewise (§3.8)
 )
 
-// aboutUs reports whether what sounds like a refusal for good is about who sends or how much, and not about the letter: another day it is taken.
-// The codes are of RFC 3463, and of Google and Microsoft, who say so that a quota is used up.
+// aboutUs reports whether a permanent-looking refusal is about the sender or a quota, not the letter, which will be accepted later. The codes
+// are from RFC 3463, and those by which Google and Microsoft report an exhausted quota.
 func aboutUs(e smtp.EnhancedCode) bool {
 	switch e[1] {
 	case 1:
@@ -79,15 +79,16 @@ func aboutUs(e smtp.EnhancedCode) bool {
 	return false
 }
 
-// maybeAboutUs reports whether a refusal may be about us or about this recipient: the letter waits, and keeps no others waiting.
+// maybeAboutUs reports whether a refusal may be about us or about this recipient. The letter is then deferred without delaying others.
 func maybeAboutUs(e smtp.EnhancedCode) bool { return e[1] == policyStatus && e[2] <= 1 }
 
-// ofRecipient reports whether a policy is that of the recipient: a list or mailbox that takes letters of a few only, or has another owner.
+// ofRecipient reports whether a refusal comes from the recipient's policy: a list or mailbox that accepts only some senders, or has a new
+// owner.
 func ofRecipient(e smtp.EnhancedCode) bool {
 	return e[2] == 2 || e[2] == 17 || e[2] == 18 || e[2] >= 100 && e[2] < 200
 }
 
-// ofSystem reports whether a temporary refusal is that of the whole server.
+// ofSystem reports whether a temporary refusal affects the whole server.
 func ofSystem(answer *smtp.SMTPError) bool {
 	if e := answer.EnhancedCode; e[0] > 0 && answer.Code != closing {
 		return e[1] == systemStatus

@@ -29,8 +29,8 @@ func fold(name, value string) string {
 	return field.String() + line + "\r\n"
 }
 
-// encodeText returns a text as headers have it. What is not plain becomes encoded words, each of whole characters; the spaces
-// between those are no part of the text.
+// encodeText encodes a text for a header. Text that is not plain becomes encoded words, each of whole characters; the spaces between
+// them are not part of the text.
 func encodeText(text string) string {
 	if isPlain(text) {
 		return text
@@ -62,7 +62,7 @@ func isPlain(text string) bool {
 	return isASCII(text) && !strings.Contains(text, "=?")
 }
 
-// encodeAddress returns an address with the name of whose it is.
+// encodeAddress returns an address with its display name.
 func encodeAddress(a *mail.Address) string {
 	if isPlain(a.Name) {
 		return a.String()

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// Letter is one mail to one person. It is written once, and sent as text and as HTML: both have its parts from top to bottom, and leave out
-// the empty ones. Each text may be any text, such as a name that somebody chose: it stays one text on one line.
+// Letter is one mail to one person. It is sent as text and as HTML; both have its parts in order, and omit empty ones. Each text may be
+// untrusted, such as a name that a user chose: it always stays on one line.
 type Letter struct {
 	// ID becomes the left side of the Message-ID. A letter that is sent again has the ID that it had, so that mail programs
 	// show it once. Letters, digits, '.' and '-' only.
@@ -24,12 +24,12 @@ type Letter struct {
 
 	Organization directory.OrganizationID // whose brand it has; empty: the region's
 
-	Name   string   // of the person, as it greets them
+	Name   string   // of the recipient, for the greeting
 	Text   []string // paragraphs: what happened, and what to do
 	Code   string   // to be typed somewhere
 	Facts  []Fact
 	Button Button
-	After  []string // paragraphs that not everybody has to read
+	After  []string // paragraphs of secondary importance
 	Why    string   // the person gets this mail
 }
 
@@ -54,7 +54,7 @@ func (l *Letter) compose(from *mail.Address, to string, at time.Time, around *fr
 		{"Subject", encodeText(strings.TrimSpace(clean(l.Subject, maxSubject)))},
 		{"Date", at.Format(time.RFC1123Z)},
 		{"Message-ID", "<" + l.ID + "@" + domainOf(from.Address) + ">"},
-		{"Auto-Submitted", "auto-generated"}, // RFC 3834: nobody's absence is to answer
+		{"Auto-Submitted", "auto-generated"}, // RFC 3834: suppresses out-of-office replies
 		{"MIME-Version", "1.0"},
 		{"Content-Type", `multipart/alternative; boundary="` + boundary + `"`},
 	} {
@@ -90,7 +90,7 @@ func clean(text string, n int) string {
 	return line.String()
 }
 
-// turns reports whether a character changes the direction of the text after it: a name must not turn what we say around it.
+// turns reports whether a character changes the direction of the following text: a name must not reverse our text around it.
 func turns(c rune) bool { return c >= '\u202a' && c <= '\u202e' || c >= '\u2066' && c <= '\u2069' }
 
 // maxAddress is above what SMTP has to carry: 64 octets before the @ and 255 after it (RFC 5321 §4.5.3.1).

@@ -30,7 +30,7 @@ type OAuth struct {
 // renewBefore is how long before its end a token is replaced.
 const renewBefore = 5 * time.Minute
 
-// get returns a token that is good for a while.
+// get returns a token that is not about to expire.
 func (o *OAuth) get(ctx context.Context, now time.Time) (string, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -42,7 +42,7 @@ func (o *OAuth) get(ctx context.Context, now time.Time) (string, error) {
 		credentials.Scopes = []string{o.Scope}
 	}
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
-	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refused.Response != nil { // its text has the answer
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refused.Response != nil { // its text contains the response
 		return "", fmt.Errorf("get a token for the mail server: the answer was %d %q", refused.Response.StatusCode, refused.ErrorCode)
 	} else if err != nil {
 		return "", fmt.Errorf("get a token for the mail server: %w", err)
@@ -58,14 +58,14 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 	}
 	if err := client.Auth(xoauth2{username, token}); err != nil {
 		o.mu.Lock()
-		o.token = nil // it may have been taken back
+		o.token = nil // it may have been revoked
 		o.mu.Unlock()
 		return trouble("authenticate at the mail server", err)
 	}
 	return nil
 }
 
-// xoauth2 is the SASL mechanism of that name, which Microsoft and Google made before there was OAUTHBEARER, and still want.
+// xoauth2 is the SASL mechanism of that name. It predates OAUTHBEARER, and Microsoft and Google still require it.
 type xoauth2 struct{ username, token string }
 
 // Start implements sasl.Client.

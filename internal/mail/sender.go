@@ -32,7 +32,7 @@ const (
 // Valid reports whether s is one of the ways.
 func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == None }
 
-// Config says which mail server takes the letters, and in whose name they go.
+// Config names the mail server and the sender.
 type Config struct {
 	Server   string // host:port
 	Security Security
@@ -40,19 +40,19 @@ type Config struct {
 	Region   string // its name, for people; empty: letters name none
 	Username string // empty: no authentication
 	Password seal.Secret
-	OAuth    *OAuth         // proves who we are in place of the password; nil: the password does
+	OAuth    *OAuth         // authenticates instead of the password; may be nil
 	RootCAs  *x509.CertPool // nil: the system's
 	Now      func() time.Time
 
-	// Brand returns that of an organization as it is at the time, and the region's for none; nil: ui.Domicile.
+	// Brand returns an organization's current brand, or the region's without an organization; nil: ui.Domicile.
 	Brand func(ctx context.Context, organization string) *ui.Brand
 }
 
 // Connections bounds how many connections a Sender has at one time. Mail servers allow a client few: Microsoft 365, for one, three.
 const Connections = 2
 
-// How long a server may take where the defaults of the SMTP client, five minutes for an answer and twelve for the one to the whole
-// message, do not say it (RFC 5321 §4.5.3.2). Somebody who gives up sooner sends a mail twice that was taken.
+// Timeouts for the steps that the SMTP client's defaults do not cover; those are five minutes for a response, and twelve for the
+// response to the whole message (RFC 5321 §4.5.3.2). A shorter timeout would send accepted mails twice.
 const (
 	dialPatience     = 30 * time.Second
 	greetPatience    = 5 * time.Minute
@@ -95,8 +95,8 @@ func New(config Config) (*Sender, error) {
 	return &Sender{config: config, host: host, from: from, slots: make(chan struct{}, Connections), dial: dialer.DialContext}, nil
 }
 
-// Send hands one letter over. It waits for its turn, and then for as long as the mail server may take, which is many minutes:
-// ctx bounds it all. Of its errors errors.go tells. They hold no answer of the server but its codes.
+// Send sends one letter. It waits for a free connection, and then for the mail server, which may take many minutes; ctx limits both.
+// errors.go describes its errors. They contain only the codes of the server's responses.
 func (s *Sender) Send(ctx context.Context, l Letter) error {
 	to, err := ParseAddress(l.To)
 	if err != nil {
@@ -142,11 +142,11 @@ func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 		return err
 	}
 	client.CommandTimeout = farewellPatience
-	_ = client.Quit() // the letter is theirs already
+	_ = client.Quit() // the letter is already accepted
 	return nil
 }
 
-// greet makes the protected connection. What waits for too long there ends with ctx, which closes conn.
+// greet sets up the secure connection. If a step hangs, the end of ctx closes conn.
 func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error) {
 	settings := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12, RootCAs: s.config.RootCAs}
 	var client *smtp.Client

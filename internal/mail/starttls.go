@@ -13,8 +13,8 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// startTLS begins a conversation in clear and returns the protected connection on which it goes on, as RFC 3207 has it. smtp.NewClientStartTLS
-// would call itself localhost until then, and some servers, such as Google's relay, talk to nobody of that name.
+// startTLS starts in clear text and returns the TLS connection (RFC 3207). smtp.NewClientStartTLS would introduce itself as localhost until
+// then, which some servers refuse, such as Google's relay.
 func startTLS(conn net.Conn, name string, settings *tls.Config) (net.Conn, error) {
 	_ = conn.SetDeadline(time.Now().Add(greetPatience)) // the client sets others from here on
 	text := textproto.NewConn(conn)
@@ -42,13 +42,13 @@ func startTLS(conn net.Conn, name string, settings *tls.Config) (net.Conn, error
 	if _, err := ask(220, "STARTTLS"); err != nil {
 		return nil, err
 	}
-	if text.R.Buffered() > 0 { // somebody on the way put it there
+	if text.R.Buffered() > 0 { // injected by a man in the middle
 		return nil, errors.New("it said something before TLS began")
 	}
 	return &greeted{Conn: tls.Client(conn, settings), greeting: strings.NewReader("220 \r\n")}, nil
 }
 
-// greeted is a connection on which nobody says hello any more, and a client waits for that.
+// greeted is a connection whose greeting was already read, for a client that still expects one.
 type greeted struct {
 	net.Conn
 	greeting *strings.Reader
@@ -62,7 +62,7 @@ func (g *greeted) Read(p []byte) (int, error) {
 	return g.Conn.Read(p)
 }
 
-// answerOf makes of a refusal what the client makes of others.
+// answerOf converts a refusal to the error type that the SMTP client returns.
 func answerOf(err error) error {
 	refused, ok := errors.AsType[*textproto.Error](err)
 	if !ok {

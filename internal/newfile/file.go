@@ -6,14 +6,14 @@ import (
 	"path/filepath"
 )
 
-// File is one that is being written.
+// File is a file that is being written.
 type File struct {
 	*os.File
 	path string
 	done bool
 }
 
-// Create begins a file that only its owner reads. Until it is closed it stands beside its path, with a name that ends in .partial.
+// Create begins a file that only its owner can read. Until it is closed, it has a name that ends in .partial, in the same directory.
 func Create(path string) (*File, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial") // mode 0600
 	if err != nil {

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// number is the release, or with -dev the one that the next will be.
+// number is the release, or the next release with -dev.
 const number = "v0.9"
 
-// commit is set by the linker: make knows the commit where the go command is told not to look.
+// commit is set by the linker: make knows the commit even if the go command's VCS stamping is off.
 var commit string
 
-// archived is the commit that git archive wrote into the source; in a working copy it is no commit.
+// archived is the commit that git archive wrote into the source. In a working copy it is a placeholder.
 //
 //go:embed archive.txt
 var archived string
@@ -28,13 +28,13 @@ func versionOf(number, commit string) string {
 	return number + "+" + commit[:min(12, len(commit))]
 }
 
-// Commit returns the commit that the binary was built from, "" where nobody knew it.
+// Commit returns the commit that the binary was built from, or "" if it is unknown.
 func Commit() string {
 	info, _ := debug.ReadBuildInfo()
 	return commitOf(commit, archived, info)
 }
 
-// commitOf trusts the go command last: it takes any repository above the source for the source's own.
+// commitOf trusts the go command last, because it uses any repository above the source directory.
 func commitOf(linked, archived string, info *debug.BuildInfo) string {
 	if linked != "" {
 		return linked
@@ -52,7 +52,7 @@ func commitOf(linked, archived string, info *debug.BuildInfo) string {
 	return ""
 }
 
-// Long is what --version says: all that a report of a fault needs.
+// Long is the output of --version: everything that a bug report needs.
 func Long() string {
 	known := Commit()
 	if known == "" {

@@ -20,8 +20,8 @@ const (
 	blockRevocations = "X509 CRL"
 )
 
-// Authorities is what a CA file says: who signs the certificates of one cluster, and which of these are revoked. The file is trusted as a whole,
-// so a revocation counts whichever authority signed it, and never expires.
+// Authorities is the content of a CA file: the CAs of one cluster, and the revoked certificates. The file is trusted as a whole, so a revocation
+// counts whichever CA signed it, and never expires.
 type Authorities struct {
 	Identity     Identity
 	certificates []*x509.Certificate // the one that signs new certificates first
@@ -86,14 +86,14 @@ func (a *Authorities) Encode() (raw []byte) {
 	return raw
 }
 
-// DropOlder keeps only the authority that signs new certificates, and counts those that go.
+// DropOlder keeps only the authority that signs new certificates, and returns the number of dropped ones.
 func (a *Authorities) DropOlder() int {
 	older := len(a.certificates) - 1
 	a.certificates = a.certificates[:1]
 	return older
 }
 
-// Revoke adds a revocation of a node's certificate, signed with the newest authority's key, and returns whose it is.
+// Revoke adds a revocation of a node's certificate, signed with the newest authority's key, and returns the node's identity.
 func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identity, error) {
 	signer, err := tls.X509KeyPair(a.Encode(), []byte(key.Reveal()))
 	if err != nil {
@@ -136,7 +136,7 @@ func (a *Authorities) nodeOf(leaf *x509.Certificate) (Identity, error) {
 	return node, err
 }
 
-// Trust returns why a certificate that was accepted before is not any more.
+// Trust returns an error if a certificate that was accepted before is no longer trusted.
 func (a *Authorities) Trust(leaf *x509.Certificate) error {
 	_, err := a.verify(leaf, x509.ExtKeyUsageAny, time.Now())
 	return err

@@ -88,9 +88,9 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
-// SealSame is Seal for what every node has to say alike: the same plaintext and aad give the same bytes under the same active key, so
-// whoever sees two messages learns whether they are equal. The salt follows from the message, which so has a key of its own and needs
-// no nonce. It costs two derivations.
+// SealSame is a deterministic Seal, for values that must be identical on every node: the same plaintext and aad give the same bytes
+// under the same active key, so an observer can tell whether two messages are equal. The salt is derived from the message, which
+// therefore has its own key and needs no nonce. It costs two derivations.
 func (b *Box) SealSame(dst, plaintext, aad []byte) []byte {
 	info := joinParts("domicile salt", string(aad), string(plaintext))
 	s := b.sealerOf(boxFormat, expand(b.keys[b.active], string(info), saltSize))
@@ -133,7 +133,7 @@ func (b *Box) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "[box]") }
 // LogValue hides the keys.
 func (b *Box) LogValue() slog.Value { return slog.StringValue("[box]") }
 
-// renew replaces a worn sealer. When several callers come at once, one wins and the others use its salt.
+// renew replaces an exhausted sealer. If several callers race, one wins and the others use its salt.
 func (b *Box) renew(worn *sealer) *sealer {
 	fresh := b.newSealer(boxFormat)
 	if b.sealing.CompareAndSwap(worn, fresh) {
@@ -181,7 +181,7 @@ func (b *Box) derive(id keyID, head header) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// remember keeps a derived key whose message was authentic: an outsider with invented salts cannot push out good ones.
+// remember caches a derived key only after its message was authenticated, so that forged salts cannot evict good keys.
 func (b *Box) remember(head header, aead cipher.AEAD) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

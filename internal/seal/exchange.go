@@ -14,8 +14,8 @@ var ErrPublicKey = errors.New("not the public key of a cluster")
 // PublicKey returns the X25519 key with which other clusters encrypt for this one. It follows from the active root key.
 func (k *Keyring) PublicKey(id Identity) string { return publicOf(exchangeKey(k.keys[k.active], id)) }
 
-// Shared returns the Box that this cluster shares with one other, and with nobody who carries messages between them. own is a PublicKey of
-// this cluster, also one from before a rotation. Errors: ErrUnknownKey, ErrPublicKey.
+// Shared returns the Box that this cluster shares with one other; a person who carries messages between them cannot open it. own is a
+// PublicKey of this cluster, which may be from before a rotation. Errors: ErrUnknownKey, ErrPublicKey.
 func (k *Keyring) Shared(id Identity, own, other string) (*Box, error) {
 	raw, malformed := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// What one release sealed, every later release must open. These bytes never change; a new format gets a new number and
-// new bytes beside these.
+// Every later release must open data that an earlier one sealed. These bytes never change; a new format gets a new number and new bytes
+// beside these.
 const (
 	goldenRing = `{
   "active": "10ad03b8",

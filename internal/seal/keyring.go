@@ -94,7 +94,7 @@ func (k *Keyring) Without(id string) (*Keyring, error) {
 	return newKeyring(k.active, keys), nil
 }
 
-// IDs lists those of all keys.
+// IDs lists the ids of all keys.
 func (k *Keyring) IDs() (ids []string) {
 	for id := range k.keys {
 		ids = append(ids, id.String())

@@ -42,9 +42,8 @@ func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	return p, nil
 }
 
-// Refresh reads the files and takes them over if they changed. If it fails, the credentials stay as they were; files that
-// turn out to be another node's are such a failure. Handshakes call it and go on with what they have; a health check calls
-// it to tell the operator.
+// Refresh reloads the files if they changed. If it fails, for example because they belong to another node, the credentials stay as they
+// were. Handshakes call it and ignore the error; a health check calls it to tell the operator.
 func (p *PeerCredentials) Refresh() error {
 	_, err := p.refresh()
 	return err
@@ -67,12 +66,12 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return &p.latest().pair, nil
 		},
-		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection does the checking, with better words
+		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection does the checking, with better error messages
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			_, err := p.latest().verify(cs, x509.ExtKeyUsageClientAuth)
 			return err
 		},
-		SessionTicketsDisabled: true, // every connection proves itself to the files of today
+		SessionTicketsDisabled: true, // every connection is checked against the current files
 	}
 }
 
@@ -125,7 +124,7 @@ func (p *PeerCredentials) files() *peerFiles {
 // latest reads the files again. A handshake costs far more than three small reads; comparing contents instead of times
 // misses no change.
 func (p *PeerCredentials) latest() *peerFiles {
-	files, _ := p.refresh() // on failure the old ones serve on; Refresh reports it
+	files, _ := p.refresh() // on failure the old ones stay in use; Refresh reports it
 	return files
 }
 

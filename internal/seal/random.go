@@ -67,7 +67,7 @@ func RandomWord(n int) string {
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(raw))
 }
 
-// Jitter returns d, up to a tenth shorter or longer, so that jobs do not march in step.
+// Jitter returns d, up to a tenth shorter or longer, so that jobs do not run in lockstep.
 func Jitter(d time.Duration) time.Duration {
 	const parts = 256
 	part := time.Duration(NewRequestID()[0])

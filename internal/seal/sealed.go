@@ -37,7 +37,7 @@ func (k *Keyring) Open(p Place, s Sealed) (Secret, error) {
 	return NewSecret(string(text)), nil
 }
 
-// KeyID returns the id of the key that sealed s, or "" if s is not in our format: how to find what an old key still holds.
+// KeyID returns the id of the key that sealed s, or "" if s is not in our format. It finds the secrets that still need an old key.
 func (s Sealed) KeyID() string {
 	id, _, _, err := splitHeader(s, boxFormat)
 	if err != nil {

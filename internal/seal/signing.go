@@ -47,8 +47,8 @@ func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// Certify wraps the public part of a signing key into a certificate (RFC 5280) that it signs itself, for those who take a
-// public key in no other form. It proves nothing. The result is DER.
+// Certify wraps the public part of a signing key in a self-signed certificate (RFC 5280), for providers that accept a public key in no
+// other form. It proves nothing. The result is DER.
 func Certify(key crypto.Signer, name string, from, until time.Time) ([]byte, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: from, NotAfter: until,

@@ -19,7 +19,7 @@ type signature struct {
 	Signature   []byte    `json:"signature"`
 }
 
-// message is what is signed. No message of TLS begins so.
+// message returns the bytes that are signed. No TLS message has the same prefix.
 func (s *signature) message(text []byte) []byte {
 	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
 }
@@ -42,7 +42,7 @@ func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
 	return append(append(text, line...), '\n'), err
 }
 
-// Statement is what a node has said.
+// Statement is a text that a node has signed.
 type Statement struct {
 	Text []byte
 	By   Identity

@@ -21,12 +21,9 @@ const (
 	OutcomeFailed  Outcome = "failed"
 )
 
-// Event is the one log line of a request, filled along the way by the packages
-// that learn something about it. It holds ids and codes only; there is no
-// setter for anything that names a person. It belongs to the request's
-// goroutine, but for SetSeq and SetForwarded: writes of one request may go side
-// by side. All methods accept a nil receiver, so a package need not ask whether
-// there is an event.
+// Event is the one log line of a request; packages fill it in as they handle the request. It holds ids and codes only; there is no
+// setter for personal data. Only the request's goroutine may use it, except for SetSeq and SetForwarded, because a request's writes may
+// run concurrently. All methods accept a nil receiver, so a package need not check whether there is an event.
 type Event struct {
 	method       string
 	route        string
@@ -79,7 +76,7 @@ func (e *Event) SetError(kind string) {
 	}
 }
 
-// SetSeq records the place in the ledger of the request's write, the last of several.
+// SetSeq records the seq of the request's write, or of the last of several.
 func (e *Event) SetSeq(seq uint64) {
 	if e == nil {
 		return
@@ -160,7 +157,7 @@ func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) 
 	if e.forwarded.Load() {
 		attrs = append(attrs, slog.Bool("forwarded", true))
 	}
-	r := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0) // a Logger looks for the line of code first, which no log shows
+	r := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0) // a Logger would look up the caller's line, which no log shows
 	r.AddAttrs(attrs...)
 	_ = l.log.Handler().Handle(ctx, r)
 }

@@ -22,7 +22,7 @@ const traceIDKey = "trace_id"
 // context that carries a span get its trace_id. An attribute whose key the line
 // has already, such as "level" or one of With, is written as "attr_level".
 func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
-	opts := &slog.HandlerOptions{Level: level} // a ReplaceAttr would take slog's slow way through each line
+	opts := &slog.HandlerOptions{Level: level} // a ReplaceAttr would force slog's slow path for each line
 	builtIn := []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, traceIDKey}
 	if format == FormatText {
 		return slog.New(lineHandler{slog.NewTextHandler(w, opts), builtIn})
@@ -45,8 +45,8 @@ func readable(attrs []slog.Attr) (changed bool) {
 	return changed
 }
 
-// lineHandler joins logs with traces, and sees to it that each key is in a line
-// once: of two values under one key a parser keeps either.
+// lineHandler links logs with traces, and makes the keys of a line unique: a parser would keep only one of two values with the same
+// key.
 type lineHandler struct {
 	slog.Handler
 	taken []string // keys of the group that is open, at first the line itself
@@ -86,7 +86,7 @@ func (h lineHandler) WithGroup(name string) slog.Handler {
 	return lineHandler{h.Handler.WithGroup(group[0].Key), []string{traceIDKey}}
 }
 
-// rename returns attributes whose key is taken, by the line or by one before them, a free one. It reports whether there were any.
+// rename gives a free key to each attribute whose key the line or an earlier attribute already uses. It reports whether there were any.
 func (h lineHandler) rename(attrs []slog.Attr) (renamed bool) {
 	for i := range attrs {
 		attr := &attrs[i]

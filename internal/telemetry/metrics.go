@@ -93,10 +93,10 @@ type HTTPClass struct {
 	cells [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
 }
 
-// Begin counts a request in.
+// Begin counts a request as in progress.
 func (c *HTTPClass) Begin() { c.inFlight.Inc() }
 
-// Done counts it out, with the status sent and the time it took.
+// Done records the end of a request, with its status and duration.
 func (c *HTTPClass) Done(method string, status int, took time.Duration) {
 	c.inFlight.Dec()
 	c.duration.Observe(took.Seconds())

@@ -31,7 +31,7 @@ type OpsConfig struct {
 	Registry *prometheus.Registry
 	Live     []Check        // /healthz: failing means "restart me"
 	Ready    []Check        // /readyz: failing means "send me no requests"
-	Warnings []Check        // shown by /readyz, which succeeds all the same
+	Warnings []Check        // shown by /readyz, which still succeeds
 	Status   func() any     // /status: rendered as JSON; nil answers 404
 	Digest   func() any     // /digest: likewise; may take a while
 	Level    *slog.LevelVar // /debug/loglevel; nil answers 404

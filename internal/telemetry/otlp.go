@@ -18,13 +18,13 @@ import (
 	"domicile/internal/egress"
 )
 
-// ExportConfig says which collector gets metrics or the log, and whose they are.
+// ExportConfig names the collector for metrics or the log, and their source.
 type ExportConfig struct {
 	Endpoint string // OTLP/HTTP: "https://collector:4318", or the full URL
 	Version  string
 	Region   string
 	Node     string
-	Log      *slog.Logger // of what never reaches the collector, such as that it is away
+	Log      *slog.Logger // for messages that cannot go to the collector, such as that it is down
 }
 
 // endpoint adds the path of a signal to an address that has none, as OTEL_EXPORTER_OTLP_ENDPOINT means it.
@@ -37,7 +37,7 @@ func endpoint(address, path string) string {
 	return u.String()
 }
 
-// counting has the connections of an export counted. A client of ours would ignore what OTEL_EXPORTER_OTLP_* says about certificates.
+// counting counts the connections of an export. Our own client would ignore the certificate settings in OTEL_EXPORTER_OTLP_*.
 func counting(ctx context.Context) context.Context {
 	return egress.Counting(ctx, egress.ToTelemetry, "collector")
 }
@@ -82,7 +82,7 @@ func (c *ExportConfig) source() TraceConfig {
 	return TraceConfig{Version: c.Version, Region: c.Region, Node: c.Node}
 }
 
-// quietly stops an exporter. A collector that is away is no fault of who stops.
+// quietly stops an exporter. An unreachable collector is not an error at shutdown.
 func quietly(stop func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_ = stop(ctx)
@@ -125,7 +125,7 @@ func (x *logExporter) Export(ctx context.Context, records []sdklog.Record) error
 	return nil
 }
 
-// leveled is a handler of the lines from a level on.
+// leveled is a handler that drops lines below a level.
 type leveled struct {
 	slog.Handler
 	level slog.Leveler

@@ -46,8 +46,8 @@ type Tracing struct {
 	log      *slog.Logger
 }
 
-// How long a collector may be away, as when it is restarted, before spans are
-// given up. They wait in a queue of maxWaiting, over which new ones are dropped.
+// How long a collector may be down, as during a restart, before spans are dropped. They wait in a queue of maxWaiting; when it is full,
+// new ones are dropped.
 const (
 	tryPatience = 10 * time.Second // for one try
 	retryFirst  = time.Second      // pause before the second try
@@ -55,8 +55,7 @@ const (
 	retryFor    = time.Minute      // from the first try to the last
 	maxWaiting  = 8192
 
-	// exportPatience is for all tries, so that it never ends one of them. Pauses
-	// are up to half as long again.
+	// exportPatience covers all tries, so that it never cuts one short. Pauses can be up to 50 % longer.
 	exportPatience = retryFor + 2*retryMost + tryPatience
 )
 
@@ -140,8 +139,8 @@ func (t *Tracing) Flush(ctx context.Context) error {
 	return t.provider.ForceFlush(ctx)
 }
 
-// Shutdown exports what is left, until ctx ends, and closes the pipeline. A
-// collector that is away is no fault of who stops: that is logged.
+// Shutdown exports the remaining spans, until ctx ends, and closes the pipeline. An unreachable collector is logged, and is not an
+// error.
 func (t *Tracing) Shutdown(ctx context.Context) error {
 	if t.provider == nil {
 		return nil

@@ -13,7 +13,7 @@ import (
 // maxHost is how long a domain may be as it was typed, in bytes: its ASCII form has 253 at most.
 const maxHost = 1000
 
-// Domain reads the name of a domain, also from a web address, an e-mail address or what is behind its @, and from its national spelling.
+// Domain parses a domain name, also from a web address, an e-mail address or the part after its @, and from its Unicode form.
 func Domain(text string) (string, error) {
 	typed := strings.Trim(bare(text), quoteMarks+"<>()[],;")
 	name := typed
@@ -36,8 +36,8 @@ func Domain(text string) (string, error) {
 	return "", fmt.Errorf("%q is not a domain name: write it like acme.example", short(typed))
 }
 
-// ascii returns the ASCII form of a domain that is written as it is spoken (IDNA), such as bücher.example. Letters that keyboards of East Asia
-// make wide are plain ones; others that only look like ASCII are refused.
+// ascii returns the ASCII form of an internationalized domain (IDNA), such as bücher.example. Full-width letters become plain ones; other
+// look-alikes of ASCII are refused.
 func ascii(name string) (string, bool) {
 	if len(name) > maxHost {
 		return "", false
@@ -56,8 +56,8 @@ func ascii(name string) (string, bool) {
 	return encoded, true
 }
 
-// Email reads an e-mail address: people paste "Name <a@b>" and mailto links, keep a full stop from the end of a sentence, type a wide @, and
-// write the domain as it is spoken.
+// Email parses an e-mail address: people paste "Name <a@b>" and mailto links, keep a full stop from the end of a sentence, type a full-width
+// @, and write the domain in Unicode.
 func Email(text string) (string, error) {
 	typed := bare(text)
 	if typed == "" {
@@ -81,7 +81,7 @@ func Email(text string) (string, error) {
 	return "", fmt.Errorf("%q is not an e-mail address: write it like kim@acme.example", short(typed))
 }
 
-// addresses are the parts of a text that may hold several e-mail addresses, each maybe with a name, in which there may be commas, too.
+// addresses splits a text into e-mail addresses. Each may have a name, which may contain commas.
 func addresses(text string) []string {
 	var all []string
 	begun := "" // a name whose address comes after the comma
@@ -99,7 +99,7 @@ func addresses(text string) []string {
 	return append(all, begun)
 }
 
-// apart returns the addresses that have nothing but spaces between them. Around a single @ there may be spaces, too.
+// apart splits addresses that are separated only by spaces. A single @ may have spaces around it.
 func apart(text string) []string {
 	fields := strings.FieldsFunc(text, IsBlank)
 	for _, field := range fields {
@@ -126,8 +126,7 @@ func URL(text string) (string, error) {
 	return "https://" + address, nil
 }
 
-// URI reads a web address that others compare to the letter: an issuer, a redirect URI. It loses the spaces and quotes around it, and nothing
-// else.
+// URI reads a web address that is compared exactly, such as an issuer or a redirect URI. It removes only the surrounding spaces and quotes.
 func URI(text string) (string, error) {
 	address := bare(text)
 	if inner, found := strings.CutPrefix(address, "<"); found {
@@ -145,7 +144,7 @@ func URI(text string) (string, error) {
 	return address, nil
 }
 
-// Contact reads where people turn to, a web or an e-mail address, as a link has it.
+// Contact reads a web or e-mail address for support, and returns it as a link target.
 func Contact(text string) (string, error) {
 	typed := bare(text)
 	if strings.HasPrefix(typed, "mailto:") && !strings.ContainsFunc(typed, IsBlank) { // may have a subject

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/text/texttest"
 )
 
-// What is read goes into style sheets: it is six digits, and nothing else.
+// The result goes into style sheets, so it is six digits and nothing else.
 func FuzzColor(f *testing.F) {
 	for given := range texttest.Spellings["color"] {
 		f.Add(given)

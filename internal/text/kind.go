@@ -9,27 +9,26 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Kind is a kind of text that people give.
+// Kind is a kind of text input.
 type Kind struct {
 	read  func(string) (string, error)
-	parts func(string) []string // those of a text that may be a list; nil: it never is
+	parts func(string) []string // splits a text that may be a list; nil: it never is
 }
 
-// kinds has every kind by the name that tags call it. Where nothing was given, each reader returns nothing: whether something must be is a
-// rule of the field.
+// kinds has every kind by its name in tags. Each reader accepts empty input: the field decides whether a value is required.
 var kinds = map[string]Kind{
 	"domain": {Domain, words},
 	"email":  {Email, addresses},
 	"url":    {URL, nil},    // a web address that is called
-	"uri":    {URI, nil},    // one that is compared to the letter
-	"name":   {Name, nil},   // of a thing, also where it is looked for
-	"word":   {Word, words}, // an id, a type, a scope: what has no spaces
+	"uri":    {URI, nil},    // one that is compared exactly
+	"name":   {Name, nil},   // of a resource, also in searches
+	"word":   {Word, words}, // an id, a type, a scope: no spaces
 	"slug":   {Slug, nil},   // a word of ours that has no capital letters
 	"since":  {Since, nil},  // when a period begins, and when it ends: both as RFC 3339 has it
 	"until":  {Until, nil},
 	"phone":  {Phone, nil},
 	"prose":  {Prose, nil}, // for people to read, in one line or several
-	"exact":  {exact, nil}, // for programs: not a letter is changed
+	"exact":  {exact, nil}, // for programs: never changed
 
 	"color":      {Color, nil},
 	"contact":    {Contact, nil},    // a web or e-mail address to link to
@@ -42,7 +41,7 @@ func KindOf(name string) (Kind, bool) {
 	return kind, ok
 }
 
-// Lists reports whether several texts of the kind may stand in one, with commas, semicolons, spaces or lines between them.
+// Lists reports whether one text may hold several of the kind, separated by commas, semicolons, spaces or lines.
 func (k Kind) Lists() bool { return k.parts != nil }
 
 // Read reads a text that holds one of the kind.
@@ -88,7 +87,7 @@ func words(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return IsBlank(r) || strings.ContainsRune(",;，；、", r) })
 }
 
-// IsBlank reports whether nobody sees a character: spaces of all kinds, and marks without width.
+// IsBlank reports whether a character is invisible: a space of any kind, or a zero-width mark.
 func IsBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
 // quotes open and close a text, as keyboards and word processors of several countries have them.
@@ -99,7 +98,7 @@ var quotes = [...]struct{ open, close string }{
 // quoteMarks are all of them.
 const quoteMarks = "\"'`“”„‘’‚«»‹›「」"
 
-// bare takes away what nobody sees around a text, and the quotes around all of it.
+// bare trims invisible characters, and quotes that enclose the whole text.
 func bare(text string) string {
 	for {
 		text = strings.TrimFunc(text, IsBlank)
@@ -111,7 +110,7 @@ func bare(text string) string {
 	}
 }
 
-// unquoted takes away one pair of quotes. Where the same marks are within, too, they are part of the text: "a" and "b".
+// unquoted removes one pair of quotes. If the same marks also occur inside, they are part of the text: "a" and "b".
 func unquoted(text string) string {
 	for _, q := range quotes {
 		inner, opened := strings.CutPrefix(text, q.open)
@@ -125,7 +124,7 @@ func unquoted(text string) string {
 	return text
 }
 
-// Choice reads a word that must be one of some. Letter case does not matter, nor whether a hyphen, a low line or a space is between words.
+// Choice reads one of a set of keywords. It ignores letter case, and treats hyphens, underscores and spaces alike.
 func Choice(text string, among []string) (string, error) {
 	if slices.Contains(among, text) {
 		return text, nil
@@ -142,7 +141,7 @@ func Choice(text string, among []string) (string, error) {
 	return "", fmt.Errorf("must be one of %s", strings.Join(among, ", "))
 }
 
-// Choices reads words that must each be one of some.
+// Choices reads a list of keywords from a set.
 func Choices(text string, among []string) ([]string, error) {
 	if one, err := Choice(text, among); err == nil {
 		return []string{one}, nil
@@ -161,5 +160,5 @@ func Choices(text string, among []string) ([]string, error) {
 	return all, nil
 }
 
-// short is as much of a text as is repeated to whoever gave it.
+// short truncates a text for quoting in an error.
 func short(text string) string { return directory.Cut(text, 100) }

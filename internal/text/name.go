@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Name reads what somebody calls a thing: without the spaces and quotes around it, and with plain spaces in place of those that look alike,
-// such as the no-break spaces of web pages and word processors.
+// Name reads a name. It trims spaces and quotes, and replaces look-alike spaces, such as the no-break spaces of web pages and word
+// processors, with plain ones.
 func Name(text string) (string, error) {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -38,7 +38,7 @@ func Slug(text string) (string, error) {
 	return lower(word), err
 }
 
-// lower leaves letters beyond ASCII alone: what only looks like a letter is refused, not mended.
+// lower leaves non-ASCII letters alone: look-alikes are refused, not corrected.
 func lower(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'A' && r <= 'Z' {
@@ -48,7 +48,7 @@ func lower(text string) string {
 	}, text)
 }
 
-// Prose reads what is written for people: in one kind of line ends, and without the space around it.
+// Prose reads free text: it normalizes line endings and trims surrounding space.
 func Prose(text string) (string, error) {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), nil
 }
@@ -56,8 +56,8 @@ func Prose(text string) (string, error) {
 // madeOf are the characters of the ids and secrets that providers make.
 const madeOf = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// Credential reads a client id or secret that was copied from the provider. Quotes around it are taken away where all that is between them is
-// letters, digits and -._~+/=, as providers make them: there they can only come from copying. Others may be part of it and stay.
+// Credential reads a client id or secret that was copied from the provider. It removes surrounding quotes if the rest is only letters, digits
+// and -._~+/=, as providers generate them: the quotes can then only come from copying. Otherwise they may be part of the value, and stay.
 func Credential(text string) (string, error) {
 	issued := strings.TrimFunc(text, IsBlank)
 	if inner := unquoted(issued); inner != "" && strings.Trim(inner, madeOf) == "" {
@@ -97,7 +97,7 @@ func Patterns(text string) ([]string, error) {
 	return all, nil
 }
 
-// plain guesses which filter somebody meant who wrote an expression of another language.
+// plain guesses the intended filter from an expression in another pattern syntax.
 func plain(expression string) string {
 	return strings.NewReplacer(".*", "*", "%", "*", "^", "", "$", "", `\`, "").Replace(expression)
 }

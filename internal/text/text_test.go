@@ -24,7 +24,7 @@ func read(t *testing.T, kind, given string) string {
 	return strings.Join(all, " | ")
 }
 
-// TestKinds: what people type, paste and script is what they meant, or is refused.
+// TestKinds: typed, pasted and scripted input is normalized, or refused.
 func TestKinds(t *testing.T) {
 	for kind, spellings := range texttest.Spellings {
 		if len(spellings) < 30 && kind != "prose" && kind != "exact" { // which have next to nothing to mend

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// units are what people call those of a duration, beside the ones that the standard library knows, each as so many of one that it knows. A day
-// has 24 hours and a week 7 days.
+// units are further names of duration units, each as a multiple of a unit that the standard library knows. A day has 24 hours and a week 7
+// days.
 var units = map[string]struct {
 	times time.Duration
 	unit  string
@@ -21,13 +21,14 @@ var units = map[string]struct {
 	"w": {7 * 24, "h"}, "week": {7 * 24, "h"}, "weeks": {7 * 24, "h"},
 }
 
-// durationPart is a number and its unit at the beginning of a text, and what is between them and the next ones.
+// durationPart matches a number and its unit at the beginning of a text, and the separator after them.
 var durationPart = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?([A-Za-zµμ]+)(?:,? (?:and )?)?`)
 
 // maxDuration is how long a duration may be written, in bytes.
 const maxDuration = 100
 
-// Duration reads a span of time: 90m, 1w12h, 30 days, 1 day and 12 hours. One without a unit, or in months or years, has no one meaning.
+// Duration reads a duration: 90m, 1w12h, 30 days, 1 day and 12 hours. One without a unit, or in months or years, is ambiguous and
+// refused.
 func Duration(text string) (time.Duration, error) {
 	typed, _ := Name(text)
 	if d, err := time.ParseDuration(typed); err == nil {
@@ -59,7 +60,7 @@ func Duration(text string) (time.Duration, error) {
 	return sum, nil
 }
 
-// moments are how people write a time of day, and days how they write a day. Those in which a month could be a day are not among them.
+// moments are the accepted formats of times, and days those of dates. Formats in which month and day are ambiguous are left out.
 var (
 	moments = []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02 15:04:05", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00", "2006-01-02T15:04Z07:00", "2006-01-02 15:04 UTC"}
 	days    = []string{"2006-1-2", "2006/1/2", "2.1.2006", "2 Jan 2006", "2 January 2006", "Jan 2, 2006", "January 2, 2006", "20060102"}
@@ -76,7 +77,7 @@ func Day(text string) (time.Time, error) {
 	return time.Time{}, fmt.Errorf("%q is no day; write it like 2030-01-31", short(typed))
 }
 
-// Moment reads a time; one without a zone is in UTC. Of a day it is the end: until 31 January is until that day is over.
+// Moment reads a time; one without a zone is in UTC. A day means its end: "until 31 January" includes that day.
 func Moment(text string) (time.Time, error) { return momentOf(text, 1) }
 
 // Since reads when a period begins: at a time, or with a day.
@@ -96,7 +97,7 @@ func period(text string, days int) (string, error) {
 	return at.UTC().Format(time.RFC3339Nano), nil
 }
 
-// momentOf reads a time; a day is when it begins, or so many days later.
+// momentOf reads a time. A day means its beginning, plus the given number of days.
 func momentOf(text string, later int) (time.Time, error) {
 	typed, _ := Name(text)
 	if at, err := time.Parse(time.RFC3339, typed); err == nil {

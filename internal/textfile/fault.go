@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// expectations is what a JSON text needs where the decoder ends with these words.
+// expectations maps the end of a decoder's error to what the JSON needs there.
 var expectations = []struct{ words, want string }{
 	{"after top-level value", "nothing more, as the JSON is complete before it"},
 	{"looking for beginning of object key string", `a name in "double quotes"`},
@@ -24,9 +24,9 @@ var expectations = []struct{ words, want string }{
 	{`in \u hexadecimal character escape`, `four hexadecimal digits behind \u`},
 }
 
-// CheckJSON says where a text is no JSON and what is expected there. It follows the name of the file: "is no JSON: …".
+// CheckJSON reports where a text is not valid JSON, and what is expected there. The message follows the file's name: "is no JSON: …".
 func CheckJSON(text []byte) error {
-	if !utf8.Valid(text) { // letters would be lost without a word
+	if !utf8.Valid(text) { // characters would be lost silently
 		valid := strings.ToValidUTF8(string(text), "\x00")
 		return fmt.Errorf("is in another encoding from %s: save it as UTF-8", place(text, strings.IndexByte(valid, 0)))
 	}
@@ -53,7 +53,7 @@ func CheckJSON(text []byte) error {
 	return fmt.Errorf("is no JSON at %s: it needs %s%s", place(text, at), want, culprit(text[at:]))
 }
 
-// doubled finds a name that stands twice in an object: the last value would count, and nobody would hear of it.
+// doubled finds a duplicate name in an object: the last value would win silently.
 func doubled(decoder *json.Decoder, text []byte) error {
 	type object struct {
 		names map[string]bool // nil: it is a list
@@ -89,14 +89,14 @@ func doubled(decoder *json.Decoder, text []byte) error {
 	}
 }
 
-// place is where a byte of a text is, as editors count.
+// place returns the line and column of a byte, as editors count them.
 func place(text []byte, at int) string {
 	before := text[:at]
 	line := bytes.LastIndexByte(before, '\n') + 1
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(before[line:])+1)
 }
 
-// culprit says what a text begins with, where people cannot see it or take it for something else.
+// culprit names the first character of a text, if it is invisible or easy to mistake.
 func culprit(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
@@ -116,7 +116,7 @@ func culprit(text []byte) string {
 	return ""
 }
 
-// isBlank reports whether people see nothing where a character is.
+// isBlank reports whether a character is invisible.
 func isBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
 func nameOf(r rune) string {
@@ -129,8 +129,8 @@ func nameOf(r rune) string {
 	return fmt.Sprintf("an invisible character (%U)", r)
 }
 
-// ExplainYAML adds to what is wrong with a YAML text where it is indented or parted with something that only looks like a
-// space: the parser's own words then name another cause, or two names that look alike.
+// ExplainYAML extends a YAML error if the text is indented or separated with a character that only looks like a space. The parser's own
+// message then names another cause, or two names that look alike.
 func ExplainYAML(text []byte, err error) error {
 	if err == nil {
 		return nil
@@ -151,8 +151,8 @@ func ExplainYAML(text []byte, err error) error {
 	return err
 }
 
-// oddBlank returns the first character that is no space and stands where YAML needs one: before the text of a line, around its
-// first colon, behind its dash or at its end. 0: there is none.
+// oddBlank returns the first look-alike of a space in a position where YAML needs a real one: before the text of a line, around its
+// first colon, after its dash or at its end. 0: there is none.
 func oddBlank(line string) rune {
 	line = strings.TrimSuffix(line, "\r")
 	said := strings.TrimLeftFunc(line, isBlank)
@@ -171,14 +171,14 @@ func oddBlank(line string) rune {
 		spaces += text[:len(text)-len(inner)] + inner[len(strings.TrimRightFunc(inner, isBlank)):]
 	}
 	for _, r := range spaces {
-		if r != ' ' && (r != '\t' || tabs) { // a tab parts a name from its value as well as a space does
+		if r != ' ' && (r != '\t' || tabs) { // a tab also separates a name from its value
 			return r
 		}
 	}
 	return 0
 }
 
-// Line returns the text of a file that holds one line, such as a token, without what nobody sees around it.
+// Line returns the text of a one-line file, such as a token, without surrounding invisible characters.
 func Line(text []byte) (string, error) {
 	line := strings.TrimFunc(string(text), isBlank)
 	if lines := strings.Count(line, "\n") + 1; lines > 1 {

@@ -18,7 +18,7 @@ const MaxSize = 1 << 20
 // Read reads a file that anyone may see, such as a certificate, and returns its text as Decode does.
 func Read(path string) ([]byte, error) { return read(path, func(fs.FileMode) error { return nil }) }
 
-// ReadPrivate is Read for secrets: it refuses a file that other users than its owner and group may touch.
+// ReadPrivate is Read for secrets: it refuses a file that users other than its owner and group can access.
 func ReadPrivate(path string) ([]byte, error) {
 	return read(path, func(mode fs.FileMode) error {
 		if mode&0o007 != 0 {
@@ -28,7 +28,7 @@ func ReadPrivate(path string) ([]byte, error) {
 	})
 }
 
-// read asks the open file for its mode, so that it cannot change between the question and the reading.
+// read checks the mode of the open file, so that it cannot change between the check and the read.
 func read(path string, allowed func(fs.FileMode) error) ([]byte, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
@@ -48,7 +48,7 @@ func read(path string, allowed func(fs.FileMode) error) ([]byte, error) {
 	return From(file, path)
 }
 
-// From reads a text from where people put it besides files, such as standard input; name is for errors.
+// From reads a text from a stream, such as standard input; name is for errors.
 func From(in io.Reader, name string) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
 	if err != nil {

@@ -2,7 +2,7 @@ package ui
 
 import "time"
 
-// Account is where people see to what is their own.
+// Account is the page on which people manage their own account.
 type Account struct {
 	Frame
 	Sessions []Session

@@ -3,7 +3,7 @@ package ui
 // LeaveApplication asks whether to sign out, because an application wants it.
 type LeaveApplication struct {
 	Frame
-	Name        string // of the person; empty: nobody knows
+	Name        string // of the person; empty: unknown
 	Application string // its name; empty: none that is known here
 	Action      string // where the answer goes
 	Back        string // where to go on without signing out; empty: to our own page
@@ -12,7 +12,7 @@ type LeaveApplication struct {
 
 func (LeaveApplication) template() string { return "leave.html" }
 
-// WhoGoesOn asks for an account, because an application expects somebody else than who is signed in.
+// WhoGoesOn asks which account to use, because an application expects somebody other than the signed-in person.
 type WhoGoesOn struct {
 	Frame
 	Application  string // its name
@@ -22,7 +22,7 @@ type WhoGoesOn struct {
 	Person       string // who is signed in
 	Own          string // and their organization
 	Switch       string // where the other account signs in
-	Stay         string // where the person goes on as they are; empty: they cannot
+	Stay         string // where the person continues with this account; empty: they cannot
 	Back         string // the way back to the application, without a sign-in
 }
 

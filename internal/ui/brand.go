@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// Brand is how the product shows itself to the people of a region or of one organization, on pages and in mails. It is immutable.
+// Brand is the name, logo and color of a region or of one organization, on pages and in mails. It is immutable.
 type Brand struct {
 	Name    string
 	Color   string // of buttons, as "#1f6153"
@@ -21,13 +21,14 @@ type Brand struct {
 	Sheet   string // address of the style sheet with the colours; empty: ours are in the one of all pages
 
 	Own      bool // name and logo are an organization's
-	Wordmark bool // the logo stands for the name
+	Wordmark bool // the logo replaces the name
 	Logo     Logo
 
 	assets assets
 }
 
-// Choices are what an operator chooses about a brand. What is empty is Domicile's for a region, and the region's for an organization.
+// Choices are the operator's settings for a brand. Empty ones default to Domicile's for a region, and to the region's for an
+// organization.
 type Choices struct {
 	Name    string
 	Color   string // "#1f6153"
@@ -35,7 +36,7 @@ type Choices struct {
 	Logo    string // the bytes of an SVG, PNG or JPEG file
 }
 
-// Domicile is the brand of an operator who chooses nothing.
+// Domicile is the default brand.
 var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", OnColor: "#ffffff"}
 
 // BrandsRoot is where the assets of an organization's brand are expected to be served, below its id.
@@ -59,11 +60,11 @@ func wrong(field, format string, values ...any) error {
 // NewBrand makes the brand of a region, or returns a *ChoiceError.
 func NewBrand(c Choices) (*Brand, error) { return Domicile.with(c, StaticRoot) }
 
-// For returns the brand of one of the region's organizations, by its id and name. Name and logo go together: nobody sees a customer's name
-// beside the operator's logo.
+// For returns the brand of one of the region's organizations, by its id and name. Name and logo go together, so that a customer's name
+// never appears beside the operator's logo.
 func (b *Brand) For(id, name string, c Choices) *Brand {
 	own, err := b.with(c, BrandsRoot+url.PathEscape(id)+"/")
-	if err != nil { // an archive may bring anything
+	if err != nil { // an archive may contain invalid values
 		return b
 	}
 	if c.Name == "" && c.Logo == "" {

@@ -19,7 +19,7 @@ func (c Console) Opens(address string) bool {
 	return err != nil || to.Host != "" || !c.Closed(to.Path)
 }
 
-// unlink takes away the links that the visitor may not follow. What they say stays, but for those that look like a button.
+// unlink removes the links that the visitor may not follow. Their text stays, unless they look like a button.
 func (c *Console) unlink(page []byte) []byte {
 	if c.Closed == nil {
 		return page

@@ -12,13 +12,13 @@ type color [3]float64
 
 var (
 	white, black = color{1, 1, 1}, color{}
-	lightGround  = color{0.96, 0.96, 0.95} // the darkest that text is on, in light mode
+	lightGround  = color{0.96, 0.96, 0.95} // the darkest background of text in light mode
 	darkGround   = color{0.10, 0.12, 0.12} // the lightest, in dark mode
 )
 
 const (
 	readable = 4.5 // contrast of text (WCAG 2.2, 1.4.3)
-	pleasant = 6   // that we aim at where we choose
+	pleasant = 6   // the contrast that we aim at, where we can choose
 	faint    = 1.5 // below which a button needs an edge to be seen
 )
 
@@ -30,8 +30,8 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// sheetOf returns the style sheet of a colour. Links are as much darker as they have to be, or lighter in dark mode. Buttons have the colour
-// itself, unless it would vanish in the dark. The classes are for previews.
+// sheetOf returns the style sheet for a colour. Links are darkened as far as needed, or lightened in dark mode. Buttons have the colour
+// itself, unless it would vanish in dark mode. The classes are for previews.
 func sheetOf(c color) []byte {
 	light, dark := c.toward(black, lightGround, readable), c.toward(white, darkGround, pleasant)
 	atNight := variables(dark, dark, white, darkGround)
@@ -52,7 +52,7 @@ func variables(accent, button, deeper, ground color) string {
 		accent, accent.mix(deeper, 0.25), ground.mix(button, 0.1), accent.text(), button, hover, edge, button.text())
 }
 
-// toward returns the colour with as much of another one as it needs to have a contrast with a ground.
+// toward mixes in just enough of another colour to reach a contrast with a background.
 func (c color) toward(other, ground color, wanted float64) color {
 	mixed := c
 	for share := 0.0; contrast(mixed, ground) < wanted; share += 0.05 {
@@ -61,7 +61,7 @@ func (c color) toward(other, ground color, wanted float64) color {
 	return mixed
 }
 
-// text returns white if that can be read on the colour, and else black, which then can.
+// text returns white if it is readable on the colour, and otherwise black, which then always is.
 func (c color) text() color {
 	if contrast(c, white) < readable {
 		return black

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// labels are what people read for the fields of a connection request, by their names in the API: the owner who fills in its form, and the
-// operator who reviews what it would change. After them come what else the audit log names, and what refusals do.
+// labels are the display names of the fields of a connection request, by their names in the API, for the owner's form and the operator's
+// review. They are followed by other names that the audit log and refusals use.
 var labels = map[string]string{
 	"issuer":                   "Issuer",
 	"client_id":                "Client ID",
@@ -130,12 +130,12 @@ var labels = map[string]string{
 	"directory_sync":            "Also request directory sync",
 }
 
-// stages are the values that have words of their own.
+// stages are the values that have their own labels.
 var stages = map[string]string{
 	"changed": "new", "off": "disabled", "requested": "In review", "approved": "Approved", "active": "Enabled",
 }
 
-// Label returns what people read for a name in the API or the ledger; the name where there are no words for it.
+// Label returns the display name for a name in the API or the ledger, or the name itself if it has none.
 func (l *Language) Label(name string) string {
 	if words, ok := labels[name]; ok {
 		return l.Text(words)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Console is a page of the console: what it shows, surrounded by where one is and what else there is.
+// Console is a page of the console: its content, and the navigation around it.
 type Console struct {
 	Frame
 	File         string                 // of its template, below templates/console
@@ -17,18 +17,18 @@ type Console struct {
 	Suspended    bool                   // the organization is
 	Person       string                 // who is signed in
 	Guest        bool                   // who has no account
-	Operator     bool                   // who can go to the region's pages, too
+	Operator     bool                   // the visitor can also open the region's pages
 	Closed       func(path string) bool // whether the visitor may not open a page; nil: they may open all
 	Menu         []Menu
-	Done         string                            // what the form before did; empty: there was none
-	Undo         string                            // address of the page that takes that back; empty: none does
+	Done         string                            // the result of the previous form; empty: there was none
+	Undo         string                            // address of the page that undoes it; empty: none
 	Faults       []Fault                           // why a form was refused; empty: none was
-	There        string                            // address of the page of what stood in its way; empty: there is none
+	There        string                            // address of the page of the conflicting resource; empty: none
 	Typed        url.Values                        // of a form that was sent and is shown again
 	Keep         func(field, secret string) string // seals a secret that was typed, so that it stays with a refused form
-	Call         string                            // the call of the API that says the same, such as "GET /api/v1/…"
+	Call         string                            // the equivalent API call, such as "GET /api/v1/…"
 	Data         any                               // one of the structs of package httpapi/pages
-	Content      template.HTML                     // what Render made of all that
+	Content      template.HTML                     // the output of Render
 }
 
 // Menu is one group of the navigation.
@@ -49,11 +49,11 @@ func (c Console) template() string { return "console/" + c.File + ".html" }
 // Problem reports whether a form was refused.
 func (c Console) Problem() bool { return len(c.Faults) > 0 }
 
-// Value returns what a field begins with. What was typed into it comes back by itself.
+// Value returns the initial value of a field. Typed input is restored automatically.
 func (Console) Value(_, begins string) string { return begins }
 
-// field describes a field of a form to the part of that name: which of the API it is and, by name, "type", "begins" (what is in it at
-// first), "hint", "example" and "required".
+// field describes a form field for the template of that name: its name in the API and, by key, "type", "begins" (the initial value),
+// "hint", "example" and "required".
 func field(page Console, name, label string, more ...any) map[string]any {
 	described := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
 	for i := 0; i+1 < len(more); i += 2 {
@@ -83,7 +83,7 @@ func sizeOf(n uint64) string {
 
 var sizes = []string{"B", "kB", "MB", "GB", "TB"}
 
-// isSecret reports whether a field of a form has what no page may hold.
+// isSecret reports whether a form field holds a value that must not appear in a page.
 func isSecret(field string) bool {
 	return strings.HasSuffix(field, "secret") || strings.Contains(field, "password")
 }

@@ -12,15 +12,15 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Fault is something that is wrong with a form.
+// Fault is a validation error of a form.
 type Fault struct {
 	Field string // by its name in the API; empty: none in particular
 	Text  string // a sentence
 	At    string // id of the field in the page; empty: it has none. Render finds it.
 }
 
-// complete adds to the forms of a page what they cannot know when its template is written: what is in their fields, and of one that was refused what
-// was typed, and each fault at its field.
+// complete adds to a page's forms what their template cannot know: the values of their fields and, for a refused form, the typed input and the error
+// at each field.
 func (c *Console) complete(l *Language, page []byte) []byte {
 	return eachForm(page, func(f *Form, before []byte, folds []int) []byte {
 		added := make(map[int]string) // markup behind a part
@@ -47,7 +47,7 @@ func hiddenField(name, value string) string {
 	return fmt.Sprintf(`<input type="hidden" name="%s" value="%s">`, name, html.EscapeString(value))
 }
 
-// unfold opens the elements that begin at these places, so that what is in them is seen.
+// unfold opens the elements that begin at these positions, so that their content is visible.
 func unfold(page []byte, folds []int) []byte {
 	for _, at := range slices.Backward(folds) {
 		page = slices.Insert(page, at+len("<details"), []byte(" open")...)
@@ -69,7 +69,7 @@ func (p *part) drop(name string) {
 
 func (p *part) write() { p.raw = []byte(html.Token{Type: p.kind, Data: p.tag, Attr: p.attr}.String()) }
 
-// fill puts into the fields what somebody typed.
+// fill restores the typed input in the fields.
 func (f *Form) fill(typed url.Values) {
 	taken := make(map[string]int) // of several fields of a name, how many are filled
 	for _, c := range f.controls {
@@ -117,7 +117,7 @@ func (f *Form) write(c *control, text string) {
 	f.parts[c.at].raw = append(slices.Clip(f.parts[c.at].raw), text...)
 }
 
-// keep lets a secret that was typed stay with the form: sealed, and never in the page in clear.
+// keep carries a typed secret along with the form, sealed: it never appears in the page in clear text.
 func (f *Form) keep(l *Language, typed url.Values, seal func(field, secret string) string, added map[int]string) {
 	for _, c := range f.controls {
 		if secret := typed.Get(c.name); c.kind == "password" && secret != "" && seal != nil {
@@ -129,7 +129,7 @@ func (f *Form) keep(l *Language, typed url.Values, seal func(field, secret strin
 	}
 }
 
-// blame writes each fault at its field, and puts the cursor into the first of these.
+// blame shows each error at its field, and focuses the first of these.
 func (f *Form) blame(faults []Fault, added map[int]string) {
 	found := false
 	for i := range faults {
@@ -158,8 +158,8 @@ func (f *Form) blame(faults []Fault, added map[int]string) {
 
 var place = regexp.MustCompile(`\[(\d+)\]`)
 
-// at finds what people see of a field by its name in the API. Of a list it is the item, if that has a field of its own. Of an object or a table it is the field
-// with the value that the fault repeats, or the first.
+// at finds the visible control of a field by its name in the API. For a list it is the item, if that has its own control. For an object or a table it
+// is the control with the value that the error quotes, or else the first.
 func (f *Form) at(fault *Fault) *control {
 	if fault.Field == "" {
 		return nil

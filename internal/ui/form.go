@@ -12,10 +12,10 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Form is a form of the console that is sent to its own page, as a browser has it. Templates write plain HTML; what every form can do
-// beyond that comes from here and from fault.go, so that none of them can forget it.
+// Form is a form of the console that posts to its own page, as a browser sees it. Templates write plain HTML; this file and fault.go
+// add the behaviour that all forms share, so that no template can forget it.
 //
-// Its hidden fields say what it is about, the others what it says about that.
+// Its hidden fields identify the resource, and the other fields hold its values.
 type Form struct {
 	parts    []part // its markup, from <form> to </form>
 	controls []*control
@@ -23,17 +23,17 @@ type Form struct {
 	buttons  url.Values
 }
 
-// Hidden fields that forms have for themselves. No operation knows them.
+// Hidden fields that forms use internally. No operation knows them.
 const (
-	fieldWas  = "_was"  // a digest of what each field had in it when the form was shown
-	FieldKept = "_kept" // a secret that was typed before the form was refused: the name of its field, a space, and what Console.Keep made of it
+	fieldWas  = "_was"  // a digest of each field's value when the form was shown
+	FieldKept = "_kept" // a secret that was typed into a refused form: the name of its field, a space, and the result of Console.Keep
 )
 
 // part is a piece of markup: a tag, or what stands between two.
 type part struct {
 	raw  []byte
 	kind html.TokenType
-	tag  string // empty for those that nobody asks about
+	tag  string // empty for tags that are not of interest
 	attr []html.Attribute
 }
 
@@ -62,12 +62,12 @@ func (p *part) lookUp(name string) (string, bool) {
 	return p.attr[at].Val, true
 }
 
-// control is what a field of a form consists of: an input, a list to choose from, a text of several lines.
+// control is an element of a form field: an input, a select or a textarea.
 type control struct {
 	name    string
 	kind    string // the type of an input, or "select", "textarea"
 	at      int    // its tag among the parts
-	end     int    // the part behind which something can stand about it
+	end     int    // the part after which a message about it can be inserted
 	options []int  // of a select
 	details []int  // around it
 	label   string // around it
@@ -137,7 +137,7 @@ func (f *Form) Fields() []string {
 	return names
 }
 
-// Values returns what a browser sends for a field that nobody touches.
+// Values returns what a browser sends for an untouched field.
 func (f *Form) Values(name string) (values []string) {
 	for _, c := range f.controls {
 		if c.name == name {
@@ -171,7 +171,7 @@ func (f *Form) Words(name string) string {
 	return strings.Join(words, ", ")
 }
 
-// Is reports whether this is the form that somebody sent.
+// Is reports whether this is the form that was submitted.
 func (f *Form) Is(sent url.Values) bool {
 	do := sent.Get("do")
 	if do != f.about.Get("do") && !slices.Contains(f.buttons["do"], do) {
@@ -191,10 +191,10 @@ func (f *Form) Is(sent url.Values) bool {
 	return true
 }
 
-// ofRows reports whether the page itself compares and shows what was typed: a form of many rows that come and go.
+// ofRows reports whether the page itself compares and shows the typed input, as a form with a variable number of rows does.
 func (f *Form) ofRows() bool { return f.parts[0].has("data-rows") }
 
-// was returns a digest of what each field has in it.
+// was returns a digest of each field's value.
 func (f *Form) was() string {
 	digests := url.Values{}
 	for _, name := range f.Fields() {
@@ -212,8 +212,8 @@ func digestOf(values []string) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// Merge compares what somebody sent with the form as it is now. Fields that they did not touch get what others have put there since;
-// both are those that they and others changed, each in another way.
+// Merge compares a submitted form with its current state. Fields that the sender did not touch get their current values; both lists the
+// fields that the sender and somebody else changed differently.
 func (f *Form) Merge(sent url.Values) (untouched, both []string) {
 	was, err := url.ParseQuery(sent.Get(fieldWas))
 	if err != nil || f.ofRows() {
@@ -234,8 +234,8 @@ func (f *Form) Merge(sent url.Values) (untouched, both []string) {
 	return untouched, both
 }
 
-// eachForm copies a page and lets each of its forms be changed on the way. What is called gets the page so far, and where the elements begin that can be
-// folded up around the form.
+// eachForm copies a page and lets a callback change each of its forms. The callback gets the page so far, and the positions of the collapsible
+// elements around the form.
 func eachForm(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var folds []int
@@ -263,7 +263,7 @@ func eachForm(page []byte, change func(f *Form, before []byte, folds []int) []by
 	}
 }
 
-// nextMark returns where the next tag begins that eachForm has to look at; most of a page is none.
+// nextMark returns the position of the next tag that eachForm has to inspect; it skips most of a page.
 func nextMark(page []byte) int {
 	for at := 0; ; at++ {
 		tag := bytes.IndexByte(page[at:], '<')
@@ -293,7 +293,7 @@ func (f *Form) take(z *html.Tokenizer, next part, page []byte) (length int) {
 	}
 }
 
-// asked are the tags that somebody asks about. Tables are full of others.
+// asked are the tags of interest. Tables are full of others.
 var asked = []string{"a", "button", "details", "form", "input", "label", "option", "select", "textarea"}
 
 // partOf returns the newest token, which a text begins with.
@@ -365,8 +365,8 @@ func (f *Form) read() {
 	f.sortOut()
 }
 
-// sortOut finds the hidden fields that say what the form is about. Others are half of a field that people see: what a box means that is not
-// ticked, or a cell of a table that nobody can change.
+// sortOut finds the hidden fields that identify the resource. Other hidden fields belong to a visible one: the value of an unticked box, or
+// a read-only cell of a table.
 func (f *Form) sortOut() {
 	seen := f.Fields()
 	f.controls = slices.DeleteFunc(f.controls, func(c *control) bool {

@@ -50,7 +50,7 @@ const languageName = "English"
 
 func readLanguages() []*Language {
 	english := readLanguage("en")
-	all := []*Language{english} // what nobody has translated is English
+	all := []*Language{english} // untranslated texts stay English
 	for _, folder := range must(textFiles.ReadDir("translations")) {
 		if folder.Name() != english.Code {
 			all = append(all, readLanguage(folder.Name()))
@@ -109,7 +109,7 @@ func (l *Language) Day(at time.Time) string { return at.UTC().Format(l.Text("Jan
 // LastDay writes the last day before an end.
 func (l *Language) LastDay(end time.Time) string { return l.Day(end.Add(-time.Second)) }
 
-// Span writes how long something takes, in the largest unit that leaves no rest.
+// Span formats a duration in the largest unit that divides it.
 func (l *Language) Span(seconds int64) string {
 	for _, unit := range []struct {
 		text string
@@ -147,7 +147,7 @@ func (l *Language) formFor(values []any) string {
 	return "other"
 }
 
-// Languages lists those that there are, English first.
+// Languages lists all languages, English first.
 func (p *Pages) Languages() []*Language { return p.languages }
 
 // LanguageFor returns the language that somebody chose, or else the one that suits the browser best (RFC 9110 §12.5.4).
@@ -157,7 +157,7 @@ func (p *Pages) LanguageFor(chosen, accept string) *Language {
 			return l
 		}
 	}
-	wanted, _, _ := language.ParseAcceptLanguage(accept) // what cannot be read says nothing
+	wanted, _, _ := language.ParseAcceptLanguage(accept) // an invalid header is ignored
 	_, i, _ := p.matcher.Match(wanted...)
 	return p.languages[i]
 }

@@ -57,7 +57,7 @@ func TestTexts_keepTheirValues(t *testing.T) {
 	}
 }
 
-// What depends on its number elsewhere does so in English, too: nobody reads of "1 requests".
+// A text with plural forms in another language has them in English, too, so that no page says "1 requests".
 func TestTexts_countInEnglish(t *testing.T) {
 	languages := New().Languages()
 	for _, l := range languages[1:] {
@@ -104,7 +104,7 @@ func TestLanguage_Text(t *testing.T) {
 	}
 }
 
-// What the API says in English is told in the person's language, with the values that it had.
+// The API's English messages are translated into the person's language, with their values.
 func TestLanguage_Told(t *testing.T) {
 	german, english := New().LanguageFor("de", ""), New().LanguageFor("en", "")
 	for said, want := range map[string]string{

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// LocalSignIn asks people who sign in without an identity provider for a passkey, and for what else there is.
+// LocalSignIn asks people who sign in without an identity provider for a passkey, and offers the other methods.
 type LocalSignIn struct {
 	Frame
 	Action       string // where the forms go: its paths end in /passkey, /recovery and /mail
@@ -19,7 +19,7 @@ type LocalSignIn struct {
 	Notice       string // a sentence above the forms; empty: none
 }
 
-// MailedCode asks for the code of a mail, which was sent if what came before was right.
+// MailedCode asks for the mailed code, which was sent only if the first step was correct.
 type MailedCode struct {
 	Frame
 	Action   string // where the form goes
@@ -61,7 +61,7 @@ func (c RecoveryCodes) Text() string {
 
 // File is the address of the text as a file. It is in the page itself: the codes are shown once, and the server forgets them.
 func (c RecoveryCodes) File() template.URL {
-	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // escaped, so it stays what it begins as
+	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // escaped, so it stays a plain-text URL
 }
 
 // Keys lists what somebody signs in with here.
@@ -74,16 +74,16 @@ type Keys struct {
 	Root     bool   // the address can be changed
 	Codes    bool   // there can be recovery codes
 	Left     int    // that were not used yet
-	Fresh    bool   // the sign-in is young enough to change something
+	Fresh    bool   // the sign-in is recent enough to change something
 	Again    string // where to sign in again
 	Notice   string
 }
 
-// TakeBack asks the root user's address before whether a change of it was somebody else's doing.
+// TakeBack asks the root user's previous address whether to undo the change of address.
 type TakeBack struct {
 	Frame
 	Organization string
-	Before       string // the address that would count again
+	Before       string // the address that would be restored
 	Present      string
 	Action       string // where the form goes
 }

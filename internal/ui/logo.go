@@ -53,8 +53,8 @@ func ReadLogo(file string) (Logo, error) {
 	return Logo{}, errNoLogo
 }
 
-// CheckLogo reads all of a file, and refuses what a browser would not show as it is meant. Logos are served with a policy that forbids scripts
-// and requests; this tells whoever has such a file why. The error is a *ChoiceError.
+// CheckLogo reads the whole file, and refuses one that a browser would not show correctly. Logos are served with a policy that forbids scripts
+// and requests; this check tells the uploader why such a file would not work. The error is a *ChoiceError.
 func CheckLogo(file string) error {
 	logo, err := ReadLogo(file)
 	if err != nil {

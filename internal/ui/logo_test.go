@@ -58,7 +58,7 @@ func TestCheckLogo(t *testing.T) {
 	}
 }
 
-// What passes is served as a picture, byte for byte.
+// An accepted logo is served as a picture, byte for byte.
 func FuzzCheckLogo(f *testing.F) {
 	for _, logo := range logos(f) {
 		f.Add(logo.file[:min(len(logo.file), 1000)])

@@ -52,7 +52,7 @@ type Asset struct {
 type Pages struct {
 	languages []*Language
 	matcher   language.Matcher
-	byFile    map[*Language]func() map[string]*template.Template // made for the first who wants the language
+	byFile    map[*Language]func() map[string]*template.Template // built on first use of the language
 	assets    assets
 }
 

@@ -154,7 +154,7 @@ func TestRender_lostClient(t *testing.T) {
 	}
 }
 
-// What others have put into a field is repeated as people say it: of several lines, each by itself.
+// Values that others entered are quoted in readable form, each line by itself.
 func TestForm_Words(t *testing.T) {
 	var words string
 	eachForm([]byte("<form method=\"post\"><textarea name=\"list\">\na@acme.example\r\nb@acme.example\n</textarea></form>"), func(f *Form, before []byte, _ []int) []byte {

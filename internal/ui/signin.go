@@ -12,7 +12,7 @@ type Frame struct {
 	Self   string // address of the page, where choosing a language leads back to
 	Region string // name of the hosting region that answers
 	Brand  *Brand // nil: Domicile
-	Dev    bool   // a banner says that this is no place for real people
+	Dev    bool   // a banner warns that this is a development region
 }
 
 // Look returns the brand that the page shows.
@@ -89,11 +89,11 @@ type Message struct {
 	Retry     string     // id of the connection that the button starts a sign-in with; empty: the button leads to Link
 	Send      string     // path that the button sends an empty form to; empty: it sends none
 	Another   string     // id of the connection at whose provider the person may choose another account; empty: not offered
-	Login     bool       // the provider did not ask for the account when it was told to: it is told to begin anew
+	Login     bool       // the provider ignored the request to choose an account: force a new login
 	ReturnTo  string     // where that sign-in is to lead; empty: nowhere in particular
 	Link      string     // a path on this origin, or the address of an application
 	Back      string     // path of the way back to the application that wanted the sign-in; empty: none
-	Typed     url.Values // of a form that was not taken: a button sends it again to this page's own address, and Link opens a new tab
+	Typed     url.Values // of a form that was not accepted: a button sends it again to this page's own address, and Link opens a new tab
 }
 
 func (Login) template() string   { return "login.html" }

@@ -7,15 +7,15 @@ import (
 	"unicode/utf8"
 )
 
-// saying is a text that the API says in English, as the file api.json of a language has it.
+// saying is an English message of the API, as listed in a language's api.json.
 type saying struct {
 	english string
 	pattern *regexp.Regexp
 	verbs   []string // of its values
-	words   int      // bytes that are always the same: of two that fit, the one with more of them says it
+	words   int      // the number of literal bytes: of two matches, the one with more wins
 }
 
-// written is what values look like in a text.
+// written has the patterns of values in a message.
 var written = strings.NewReplacer("%d", `(-?\d+)`, "%q", `("(?:[^"\\]|\\.)*")`, "%s", `(.+)`)
 
 var verb = regexp.MustCompile(`%[dqs]`)
@@ -25,7 +25,7 @@ func sayingOf(english string) saying {
 	return saying{english, pattern, verb.FindAllString(english, -1), len(verb.ReplaceAllString(english, ""))}
 }
 
-// Told returns in the language what the API said in English. What nobody has translated stays as it is.
+// Told translates an English message of the API. A message without a translation stays as it is.
 func (l *Language) Told(said string) string {
 	for _, s := range l.sayings {
 		found := s.pattern.FindStringSubmatch(said)
@@ -51,7 +51,7 @@ func (l *Language) Told(said string) string {
 	return said
 }
 
-// Sentence gives what the API says a capital letter and a full stop, for people. The name of a parameter stays as it is written.
+// Sentence gives a message of the API a capital letter and a full stop. The name of a parameter stays as it is written.
 func Sentence(said string) string {
 	if said == "" {
 		return ""

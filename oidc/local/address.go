@@ -14,12 +14,12 @@ import (
 	"domicile/internal/mail"
 )
 
-// The root user's address changes in two steps: its owner, who signed in a moment ago, names another one, and types the code that
-// is mailed there, in the same browser. So neither a stolen mailbox nor an address with a typing mistake gets the account. The
-// address before is told, with a link that takes the change back.
+// The root user's address changes in two steps: the root user, who has just signed in, enters another address, and then the code that
+// is mailed there, in the same browser. So neither a stolen mailbox nor a mistyped address gets the account. The previous address gets
+// a mail with a link that undoes the change.
 
-// AskAddress mails a code to the address that the root user wants to have. The error is a *Refusal, of ClassAddress if it cannot be
-// that one, or not now.
+// AskAddress mails a code to the root user's new address. The error is a *Refusal, of ClassAddress if the address cannot be used, or
+// not now.
 func (s *Service) AskAddress(ctx context.Context, p Person, typed string) (Cookie, error) {
 	cookie, refusal := s.askAddress(ctx, p, typed)
 	return cookie, s.logged(ctx, "ask for an address", refusal)
@@ -66,7 +66,7 @@ func (s *Service) askAddress(ctx context.Context, p Person, typed string) (Cooki
 	return cookie, nil
 }
 
-// ownRoot finds the root user whose session p has, if the sign-in is young enough to change something.
+// ownRoot finds the root user of p's session, if the sign-in is recent enough to change something.
 func (s *Service) ownRoot(ctx context.Context, p Person) (owner, *Refusal) {
 	own, refusal := s.ownFresh(ctx, p)
 	if refusal == nil && own.who.kind != directory.AccountRoot {
@@ -122,7 +122,7 @@ func (s *Service) confirmAddress(ctx context.Context, p Person, visit *Visit, ty
 	return Moved{Email: c.Email, Drop: s.cookieName(purposeAddress)}, nil
 }
 
-// moveReason is ledgerReason for another address of the root user: what was looked at when it was asked for may have changed.
+// moveReason is ledgerReason for a change of the root user's address: the state may have changed since it was requested.
 func moveReason(err error) Reason {
 	switch directory.KindOf(err) {
 	case directory.KindConflict:
@@ -139,19 +139,20 @@ func moveReason(err error) Reason {
 const (
 	takeBackFormat = 1
 	takeBackName   = "link that takes an address back" // what they are sealed under
-	// TakeBackPath is where links lead by which the address before takes a change back; the token follows.
+	// TakeBackPath is the path of the links that undo a change of address; the token follows.
 	TakeBackPath = "/account/address/"
 )
 
-// takeBackLink names a change of the root user's address, sealed. The ledger knows until when it may be taken back, and whether it was.
+// takeBackLink identifies a change of the root user's address, sealed. The ledger knows until when it can be undone, and whether it
+// was.
 type takeBackLink struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
 	Seq          uint64                   `json:"seq"`
 }
 
-// MailMoved tells the root user's address before a change of it, by the seq of that, and how to take it back. The error is a
-// *directory.Error: KindNotFound (it cannot be taken back any more), KindUnavailable.
+// MailMoved tells the root user's previous address about the change with this seq, and how to undo it. The error is a *directory.Error:
+// KindNotFound (it can no longer be undone), KindUnavailable.
 func (s *Service) MailMoved(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -173,7 +174,7 @@ func (s *Service) MailMoved(ctx context.Context, org directory.OrganizationID, s
 	return s.handOver(ctx, s.movedLetter(o.Record(), move, s.origin+TakeBackPath+token))
 }
 
-// handOver is send for letters that are sent again later, whatever is wrong with the mail server.
+// handOver is send for letters that are retried later, whatever the mail server's error.
 func (s *Service) handOver(ctx context.Context, letter mail.Letter) error {
 	err := s.send(ctx, letter)
 	if err != nil && directory.KindOf(err) != directory.KindUnavailable {
@@ -191,21 +192,21 @@ func (s *Service) moveOf(org *directory.Organization, seq uint64) (directory.Roo
 	return directory.RootMove{}, false
 }
 
-// TakeBack is a change of the root user's address that may be taken back.
+// TakeBack is a change of the root user's address that can be undone.
 type TakeBack struct {
 	Organization string // its name
-	Before       string // the address that would count again
+	Before       string // the address that would be restored
 	Present      string
 }
 
-// AskTakeBack opens the page of a link that takes a change back, and changes nothing. The error is a *Refusal.
+// AskTakeBack opens the page of a link that undoes a change, and changes nothing. The error is a *Refusal.
 func (s *Service) AskTakeBack(ctx context.Context, token string) (TakeBack, error) {
 	_, found, refusal := s.followBack(ctx, token)
 	return found, s.logged(ctx, "take an address back", refusal)
 }
 
-// TakeBack gives the root user the address before again. All credentials of the root user are gone then, and its sessions end. The error
-// is a *Refusal.
+// TakeBack restores the root user's previous address, deletes all of the root user's credentials, and ends its sessions. The error is a
+// *Refusal.
 func (s *Service) TakeBack(ctx context.Context, token string) (TakeBack, error) {
 	found, refusal := s.takeBack(ctx, token)
 	return found, s.logged(ctx, "take an address back", refusal)

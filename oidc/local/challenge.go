@@ -11,8 +11,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// purpose is what a challenge is for; it names the cookie, to which what is sealed is bound, so that a challenge for one
-// purpose opens for no other.
+// purpose is what a challenge is for. It names the cookie, and the sealed value is bound to that name, so a challenge cannot be used
+// for another purpose.
 type purpose string
 
 const (
@@ -30,18 +30,18 @@ const (
 	rememberSlack = 5 * time.Minute
 
 	maxCookieBytes = 4 << 10 // what browsers keep
-	// challengeGrain is what challenges are padded to, so that their length does not tell what is in them.
+	// challengeGrain is the size that challenges are padded to, so that their length does not reveal their content.
 	challengeGrain = 1 << 10
 )
 
-// challenge is a sign-in, or the registration of a passkey, under way. It lives nowhere but in a sealed cookie of the browser
-// that began it: any node can finish it, and no other browser can.
+// challenge is a sign-in, or the registration of a passkey, in progress. It is stored only in a sealed cookie of the browser that
+// started it: any node can finish it, and no other browser can.
 type challenge struct {
 	Format  int    `json:"v"`
-	ID      string `json:"id"` // stays the same over the steps of a sign-in; the ledger takes it once
+	ID      string `json:"id"` // the same for all steps of a sign-in; the ledger accepts it once
 	Expires int64  `json:"exp"`
-	// Void is a challenge that nothing answers: its address, or what came with it, was not right. It has all that a real
-	// one has, and no code was mailed.
+	// Void marks a challenge that no code solves: its address or first step was wrong. It looks like a real one, but no code was
+	// mailed.
 	Void   bool   `json:"void"`
 	Signed string `json:"signed"` // what the passkey has to sign
 	Handle string `json:"handle"` // of the credentials that a new passkey is for
@@ -135,7 +135,7 @@ func (s *Service) unseal(name, value string, limit int, into any) error {
 // hash is what the ledger remembers of a used challenge.
 func (c *challenge) hash() directory.Hash { return seal.HashToken("local challenge " + c.ID) }
 
-// remembered is until when the ledger remembers it.
+// remembered returns until when the ledger remembers the challenge.
 func (c *challenge) remembered() directory.Time {
 	return directory.Time(time.Unix(c.Expires, 0).Add(rememberSlack).UnixMicro())
 }

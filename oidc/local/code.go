@@ -17,8 +17,8 @@ type RecoveryRequest struct {
 	Visit Visit
 }
 
-// CheckRecovery takes a recovery code as the first step, and mails a code for the second if it is right. The answer is the
-// same if it is not: a challenge that nothing answers. The error is a *Refusal.
+// CheckRecovery checks a recovery code as the first step and, if it is right, mails a code for the second. A wrong one gets the same
+// response, with a void challenge. The error is a *Refusal.
 func (s *Service) CheckRecovery(ctx context.Context, req RecoveryRequest) (Cookie, error) {
 	cookie, refusal := s.checkRecovery(ctx, req)
 	return cookie, s.judged(ctx, "recovery", outcomeNext, refusal)
@@ -39,14 +39,14 @@ func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 	if who, ok := recoverer(view, hash, email); ok {
 		return s.mailCode(ctx, &c, &who, &req.Visit, "")
 	}
-	// Of whom it is nothing is known but the address: its domain tells the organization, as it does for unknown people.
+	// Only the address is known: its domain determines the organization, as for unknown people.
 	if o, ok := organization(view, "", email); ok {
 		s.recordTry(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Visit)
 	}
 	return s.mailNothing(ctx, &c, "", email)
 }
 
-// recoverer finds who has this unused recovery code.
+// recoverer finds the account that has this unused recovery code.
 func recoverer(view *state.View, hash directory.Hash, email string) (signer, bool) {
 	credentials, ok := view.CredentialsByRecovery(hash)
 	if !ok || credentials.Email != email {
@@ -68,8 +68,7 @@ type MailRequest struct {
 	Visit        Visit
 }
 
-// MailCode mails a code to an invited person. The answer is the same for everybody else: a challenge that nothing answers.
-// The error is a *Refusal.
+// MailCode mails a code to an invited person. Everybody else gets the same response, with a void challenge. The error is a *Refusal.
 func (s *Service) MailCode(ctx context.Context, req MailRequest) (Cookie, error) {
 	cookie, refusal := s.mailInvited(ctx, req)
 	return cookie, s.judged(ctx, "mail", outcomeNext, refusal)
@@ -186,7 +185,7 @@ func (s *Service) checkCode(ctx context.Context, visit *Visit, typed string) (*S
 	return done, refusal
 }
 
-// answer judges the code that was typed for a challenge.
+// answer checks the code that was entered for a challenge.
 func (s *Service) answer(ctx context.Context, c *challenge, visit *Visit, typed string) (*SignedIn, *Refusal) {
 	code := foldMailedCode(typed)
 	if code == "" {
@@ -210,8 +209,8 @@ func (s *Service) answer(ctx context.Context, c *challenge, visit *Visit, typed 
 	return s.openWithCode(ctx, view, c, visit)
 }
 
-// openWithCode opens the session of a challenge whose code was right. The address may have become something else since the
-// challenge began: what it is now decides what is needed.
+// openWithCode opens the session of a challenge whose code was right. The kind of account may have changed since the challenge began;
+// its current kind decides which steps are required.
 func (s *Service) openWithCode(ctx context.Context, view *state.View, c *challenge, visit *Visit) (*SignedIn, *Refusal) {
 	o, ok := view.Organization(c.Organization)
 	if !ok {

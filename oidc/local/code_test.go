@@ -206,7 +206,7 @@ func TestMailCode_promoted(t *testing.T) {
 	h.refused(err, ReasonNotAllowed)
 }
 
-// Guessing ends after five tries of one code. Who guesses sees the same before and after, and at a void challenge.
+// Guessing ends after five tries of one code. An attacker sees the same response before and after that, and for a void challenge.
 func TestCode_bruteForce(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTries, "outsider@acme.example": ReasonCodeWrong} {

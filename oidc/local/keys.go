@@ -10,7 +10,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// freshness is how old a sign-in may be for its owner to change passkeys and codes.
+// freshness is the maximum age of a sign-in for changing passkeys and codes.
 const freshness = 15 * time.Minute
 
 // Person is a signed-in person. The records are shared and immutable.
@@ -21,7 +21,7 @@ type Person struct {
 	Language     *ui.Language // as of Visit
 }
 
-// Keys is what a person signs in with here.
+// Keys are a person's passkeys and recovery codes.
 type Keys struct {
 	Prompt   Prompt // for a new passkey; empty without Passkeys, and if the sign-in is not fresh
 	Email    string
@@ -29,11 +29,11 @@ type Keys struct {
 	Root     bool // it is the root user, whose address can be changed
 	Codes    bool // the person can have recovery codes
 	Recovery int  // recovery codes that are left
-	Fresh    bool // the sign-in is young enough to change something
+	Fresh    bool // the sign-in is recent enough to change something
 }
 
-// Keys lists what a person signs in with here. The error is a *Refusal, of ClassNotYours for people who came through an
-// identity provider or break glass.
+// Keys lists a person's passkeys and recovery codes. The error is a *Refusal, of ClassNotYours for a session from an identity provider
+// or a break-glass session.
 func (s *Service) Keys(ctx context.Context, p Person) (Keys, error) {
 	keys, refusal := s.keys(ctx, p)
 	return keys, s.logged(ctx, "keys", refusal)

@@ -13,8 +13,8 @@ import (
 // Limits on guesses and e-mails, across all nodes of the region. A code has eight digits, and at most ten are sent to an
 // address in a quarter of an hour, so that an attacker who tries all day, from several networks, has a chance of 1 in 20,000.
 const (
-	maxMails   = 5  // to one address of one organization, asked for from one place
-	maxAllMail = 10 // the same, from all places
+	maxMails   = 5  // to one address of one organization, requested from one network
+	maxAllMail = 10 // the same, from all networks
 	maxTries   = 5  // of one challenge
 	mailWindow = 15 * time.Minute
 )
@@ -31,7 +31,7 @@ func (s *Service) maySend(ctx context.Context, place string, key ...string) (boo
 		tally{maxAllMail, append([]string{"all mail"}, key...)})
 }
 
-// mayTry counts a code that was typed, before it is looked at, and reports whether it may be right.
+// mayTry counts an attempt before the code is checked, and reports whether the attempt is allowed.
 func (s *Service) mayTry(ctx context.Context, c *challenge) (bool, *Refusal) {
 	return s.count(ctx, c.Void, time.Unix(c.Expires, 0).Add(rememberSlack), tally{maxTries, []string{"try", c.ID}})
 }
@@ -43,19 +43,19 @@ func (s *Service) pretend(ctx context.Context) *Refusal {
 	return refusal
 }
 
-// tally is something of which only so many tries are allowed.
+// tally is a counter of limited attempts.
 type tally struct {
 	limit int
 	parts []string
 }
 
-// key is what the ledger knows a tally by. No part holds a NUL: ids, folded addresses and places do not.
+// key identifies a tally in the ledger. No part contains a NUL: ids, folded addresses and networks cannot.
 func (t *tally) key() directory.Hash {
 	return seal.HashToken("local attempts\x00" + strings.Join(t.parts, "\x00"))
 }
 
-// count lets the ledger count one try, and reports whether it was one of those that are allowed. That of an unknown address is
-// void, and leaves no trace.
+// count counts one attempt in the ledger, and reports whether it is within the limit. An attempt for an unknown address is void, and
+// leaves no trace.
 func (s *Service) count(ctx context.Context, void bool, until time.Time, tallies ...tally) (bool, *Refusal) {
 	try := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: void}
 	for _, t := range tallies {

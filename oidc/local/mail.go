@@ -47,7 +47,7 @@ func (s *Service) addressLetter(org *directory.Organization, c *challenge, l *ui
 	}
 }
 
-// movedLetter tells the address before that the root user has another one.
+// movedLetter tells the root user's previous address about the change.
 func (s *Service) movedLetter(org *directory.Organization, move directory.RootMove, link string) mail.Letter {
 	l := s.deps.Language
 	return mail.Letter{
@@ -91,7 +91,7 @@ func (s *Service) setupLetter(who *signer, link string) mail.Letter {
 	return letter
 }
 
-// brandQuery has a page of sign-in show the organization's brand; empty where it has none.
+// brandQuery makes a sign-in page show the organization's brand; empty if it has none.
 func (w *signer) brandQuery() string {
 	if w.in.Brand().Version == 0 {
 		return ""
@@ -110,7 +110,7 @@ func (s *Service) joinLetter(who *signer) mail.Letter {
 	return letter
 }
 
-// invite makes an invitation of a letter.
+// invite turns a letter into an invitation.
 func (w *signer) invite(letter *mail.Letter) {
 	l, name := letter.Language, w.organization.Name
 	letter.Subject, letter.Text = l.Text("You are invited to %s", name), []string{l.Text("You are invited to join %s.", name)}

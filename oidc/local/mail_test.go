@@ -13,7 +13,7 @@ import (
 
 func TestTexts_areTranslated(t *testing.T) { uitest.Translated(t, "mail.go") }
 
-// Who has to come through the identity provider is invited to do so.
+// A person who must use the identity provider is invited to do so.
 func TestSetupLetter_provider(t *testing.T) {
 	h := newHarness(t)
 	h.connect()

@@ -19,7 +19,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// maxResponse bounds what a browser says about a passkey, in bytes.
+// maxResponse limits a browser's passkey response, in bytes.
 const maxResponse = 32 << 10
 
 // newPasskeys sets up the relying party. Passkeys must be discoverable, because people do not enter an address first. They must
@@ -149,8 +149,8 @@ func (s *Service) stepIn(
 	return Step{SignedIn: done}, refusal
 }
 
-// assertion verifies that one of the region's passkeys signed the challenge (Web Authentication §7.2). Of one that did not it
-// gives the credentials too, where there are any.
+// assertion verifies that one of the region's passkeys signed the challenge (Web Authentication §7.2). On failure it also returns the
+// credentials, if there are any.
 func (s *Service) assertion(view *state.View, c *challenge, response []byte) (*directory.Credentials, *webauthn.Credential, *Refusal) {
 	if s.passkeys == nil || len(response) > maxResponse {
 		return nil, nil, refuse(ReasonPasskey, nil)
@@ -246,7 +246,7 @@ func (s *Service) newPasskey(visit *Visit, o *state.Organization, who *signer, a
 		return nil, refuse(ReasonChallengeInvalid, nil)
 	}
 	if held, ok := o.Credentials(who.email); ok && held.Handle != c.Handle {
-		return nil, refuse(ReasonChallengeExpired, nil) // they were made anew meanwhile
+		return nil, refuse(ReasonChallengeExpired, nil) // they were recreated meanwhile
 	}
 	if s.passkeys == nil || len(answer.Response) > maxResponse {
 		return nil, refuse(ReasonPasskey, nil)
@@ -270,10 +270,10 @@ func (s *Service) newPasskey(visit *Visit, o *state.Organization, who *signer, a
 // NewPasskey is what a browser and its owner say about a new passkey.
 type NewPasskey struct {
 	Response []byte // JSON (PublicKeyCredential.toJSON)
-	Name     string // what its owner calls it; empty: when it was made
+	Name     string // the name that its owner gave it; empty: its creation time
 }
 
-// model returns the id of the authenticator's model; one that does not tell has zeros.
+// model returns the id of the authenticator's model; all zeros if it does not report one.
 func model(aaguid []byte) string {
 	if len(bytes.Trim(aaguid, "\x00")) == 0 {
 		return ""

@@ -169,7 +169,7 @@ func TestPasskey_cloned(t *testing.T) {
 	h.refused(err, ReasonPasskeyCloned)
 }
 
-// What an address may do is decided when it signs in, not when it set up its passkey.
+// The rights of an address are decided when it signs in, not when it set up its passkey.
 func TestPasskey_accountKindIsJudgedNow(t *testing.T) {
 	h := newHarness(t)
 	guest, staff, spare := newKey(), newKey(), newKey()

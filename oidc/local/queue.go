@@ -15,7 +15,7 @@ import (
 // that need a code are refused, because the code could not be sent.
 const maxLetters = 256
 
-// How long a mail server that is busy, or wants us to come back, is left alone between two tries with one letter.
+// The pause between two attempts to send a letter, while the mail server is busy or defers it.
 const (
 	againMin = 2 * time.Second
 	againMax = 30 * time.Second
@@ -41,7 +41,7 @@ func newMailQueue() *mailQueue {
 	}
 }
 
-// enter takes a slot, which leave gives back; without one the person has to come again.
+// enter takes a slot, which leave releases. If none is free, the person has to try again later.
 func (q *mailQueue) enter() bool {
 	select {
 	case q.slots <- struct{}{}:
@@ -65,9 +65,8 @@ func (s *Service) refuseMail(ctx context.Context) *Refusal {
 	return refuse(ReasonMail, nil)
 }
 
-// sendCode mails a code in the background, for which the caller has entered the queue: how long that takes, and whether it happens
-// at all, must not show in the answer to the form that asked for it. The mail server may say that it takes the letter later; there
-// is time for that as long as the code works.
+// sendCode mails a code in the background; the caller has entered the queue. The response to the form must not reveal how long that
+// takes, or whether it happens at all. If the mail server defers the letter, it is retried while the code is valid.
 func (s *Service) sendCode(ctx context.Context, letter mail.Letter, life time.Duration) {
 	s.queue.work.Go(func() {
 		defer s.queue.leave()
@@ -107,8 +106,8 @@ func (s *Service) pause(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// send hands a letter over and waits for the answer of the mail server, at most as long as ctx. The letter does not end with the
-// wait: a mail server that looks at it for minutes may have taken it.
+// send sends a letter and waits for the mail server's response, until ctx ends. The delivery continues after that: a mail server that
+// takes minutes may still accept it.
 func (s *Service) send(ctx context.Context, letter mail.Letter) error {
 	if s.deps.Mail == nil {
 		s.deps.Metrics.mails.WithLabelValues(mailFailed).Inc()
@@ -141,8 +140,8 @@ func (s *Service) deliver(ctx context.Context, letter mail.Letter) error {
 	return nil
 }
 
-// Wait is for a node that stops: it returns when no letter is on its way any more, after some seconds at the latest, or when ctx
-// ends. Somebody who waits for a code that was not taken by then has to ask for another one.
+// Wait is for a stopping node. It returns when all letters are sent, after a few seconds at most, or when ctx ends. A person whose code
+// was not sent by then has to request another one.
 func (s *Service) Wait(ctx context.Context) {
 	s.queue.stop()
 	ctx, cancel := context.WithTimeout(ctx, lastPatience)

@@ -7,14 +7,14 @@ import (
 	"domicile/fsm/state"
 )
 
-// Reasons that only logs know: the page is the one of a step that went well.
+// Reasons that appear only in logs: the page is the same as for a successful step.
 const (
 	ReasonRecoveryWrong Reason = "recovery_wrong"
-	ReasonMailLimited   Reason = "mail_limited" // the address has had its mails
+	ReasonMailLimited   Reason = "mail_limited" // the address has reached its limit of mails
 )
 
-// recordTry puts a step that failed into the log of sign-ins of an organization, where the address is anything to it. Unknown
-// addresses leave nothing there; that takes as long, but for a row in memory.
+// recordTry adds a failed step to an organization's sign-in log, if the organization knows the address. Unknown addresses leave no
+// entry; the time differs only by adding a row in memory.
 func (s *Service) recordTry(ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, visit *Visit) {
 	if s.deps.Record == nil || refusal.Reason.Class() == ClassForm {
 		return

@@ -31,7 +31,7 @@ func (h *harness) records() func() []string {
 	}
 }
 
-// What fails for an address that stands is in its organization's log of sign-ins; outsiders leave nothing, whatever they type.
+// Failures of a known address are in its organization's sign-in log; outsiders leave no entry, whatever they type.
 func TestRecord(t *testing.T) {
 	h, key := newHarness(t), newKey()
 	codes := h.enrol(spareAddress, key).Recovery

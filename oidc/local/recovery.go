@@ -9,8 +9,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// A recovery code is 100 random bits as 20 letters and digits of base32 (RFC 4648 §6), in four groups. Such a code cannot
-// be guessed, so a plain hash of it is enough (as of all tokens of ours).
+// A recovery code is 100 random bits as 20 letters and digits of base32 (RFC 4648 §6), in four groups. Such a code cannot be guessed,
+// so a plain hash of it is enough, as for all our tokens.
 const (
 	recoveryBytes = 13 // a little more than 100 bits
 	recoveryChars = 20
@@ -50,7 +50,7 @@ func foldRecovery(typed string) string {
 // mailedDigits is the length of a code that is mailed.
 const mailedDigits = 8
 
-// newMailedCode makes a code of eight digits. That 2^64 is no multiple of 10^8 favours no code by more than 2^-37.
+// newMailedCode makes a code of eight digits. The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
 func newMailedCode() string {
 	random := seal.NewRequestID()
 	return fmt.Sprintf("%0*d", mailedDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
@@ -65,7 +65,7 @@ func foldMailedCode(typed string) string {
 	return code
 }
 
-// strip takes away what people put between groups.
+// strip removes the separators that people type between groups.
 func strip(typed string) string {
 	return strings.Map(func(r rune) rune {
 		if r == ' ' || r == '-' || r == '\u00a0' || r == '\t' || r == '\n' || r == '\r' {

@@ -13,12 +13,12 @@ type Reason string
 
 // The reasons.
 const (
-	ReasonForm             Reason = "form_malformed" // an address that is none, a code of the wrong shape
+	ReasonForm             Reason = "form_malformed" // an invalid address, or a code in the wrong format
 	ReasonChallengeMissing Reason = "challenge_missing"
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	ReasonTries            Reason = "too_many_tries" // of one challenge: another one may be begun. Looks like a wrong code
+	ReasonTries            Reason = "too_many_tries" // of one challenge; a new one can be started. Looks like a wrong code
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"
 	ReasonPasskeyUnknown   Reason = "passkey_unknown"
@@ -27,14 +27,14 @@ const (
 	ReasonSuspended        Reason = "suspended"
 	ReasonLink             Reason = "setup_link" // of another region, expired or used
 	ReasonNotFresh         Reason = "not_fresh"
-	ReasonNotYours         Reason = "not_local"        // the session came through an identity provider, or breaks glass
-	ReasonFull             Reason = "full"             // as many passkeys as there may be
+	ReasonNotYours         Reason = "not_local"        // the session is from an identity provider, or is break-glass
+	ReasonFull             Reason = "full"             // the limit of passkeys is reached
 	ReasonMail             Reason = "mail_unavailable" // no mail server, or too many letters wait for it
 	ReasonAddressTaken     Reason = "address_taken"    // by somebody else of the organization
 	ReasonNothingLeft      Reason = "no_credentials"   // to sign in with at another address
 	ReasonMoves            Reason = "too_many_changes" // of the root user's address
 	ReasonTooManyMails     Reason = "too_many_mails"   // to addresses that the root user wants to have
-	ReasonTakeBack         Reason = "take_back_link"   // of another region, expired, used, or overtaken
+	ReasonTakeBack         Reason = "take_back_link"   // of another region, expired, used, or superseded
 	ReasonUnavailable      Reason = "unavailable"
 	ReasonInternal         Reason = "internal"
 )
@@ -45,11 +45,11 @@ type Class uint8
 const (
 	// ClassInternal is a fault of ours.
 	ClassInternal Class = iota
-	// ClassForm is a form to be filled in anew.
+	// ClassForm is a form that must be filled in again.
 	ClassForm
 	// ClassExpired is a sign-in that cannot be finished and has to be started again.
 	ClassExpired
-	// ClassWrong is a code that is not the one that was mailed, if one was, or comes after too many others.
+	// ClassWrong is a wrong code, or one that is entered after too many attempts.
 	ClassWrong
 	// ClassRefused is a means of signing in that is not accepted.
 	ClassRefused
@@ -65,9 +65,9 @@ const (
 	ClassMail
 	// ClassAddress is an address that the root user cannot have, or not now.
 	ClassAddress
-	// ClassTakeBack is a link that does not take back any more what became of the root user's address.
+	// ClassTakeBack is a link that can no longer undo a change of the root user's address.
 	ClassTakeBack
-	// ClassUnavailable is a passing state of this region.
+	// ClassUnavailable is a temporary failure of this region.
 	ClassUnavailable
 )
 
@@ -122,7 +122,7 @@ func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: strings.ToUpper(seal.NewID()[:8]), Err: cause}
 }
 
-// ledgerReason says what the ledger's refusal of a session or of credentials means.
+// ledgerReason maps the ledger's refusal of a session or of credentials to a reason.
 func ledgerReason(err error) Reason {
 	if refused, ok := errors.AsType[*directory.Error](err); ok && refused.Field == "suspended" {
 		return ReasonSuspended

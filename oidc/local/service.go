@@ -37,7 +37,7 @@ type Deps struct {
 	// Record puts a failed try into an organization's log of sign-ins, and does not wait for it. nil: logs and metrics only.
 	Record func(organization directory.OrganizationID, row directory.SignIn)
 
-	Language *ui.Language // of mails that no browser asked for; nil = English
+	Language *ui.Language // of mails that are not requested from a browser; nil = English
 
 	Now     func() time.Time // nil = time.Now
 	Logger  *slog.Logger     // nil = silent
@@ -119,7 +119,7 @@ type Visit struct {
 	Agent   string // family of the browser, such as "Firefox on Linux"
 	Address string // from where
 
-	Language *ui.Language // that it is shown pages in; nil: of mails that no browser asked for
+	Language *ui.Language // of its pages; nil: the default language of mails
 }
 
 func (v *Visit) cookie(name string) (string, bool) {

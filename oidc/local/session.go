@@ -16,10 +16,10 @@ type SignedIn struct {
 	MaxAge       time.Duration // of that cookie
 	Organization directory.OrganizationID
 	Drop         string // name of a cookie to delete
-	Emergency    bool   // it breaks glass: good for the settings of connections only
+	Emergency    bool   // a break-glass session: only for the settings of connections
 }
 
-// opening is by what a session is opened, besides a challenge.
+// opening holds what opens a session, besides the challenge.
 type opening struct {
 	recovery  directory.Hash
 	passkey   string
@@ -27,7 +27,8 @@ type opening struct {
 	methods   []string // amr (RFC 8176)
 }
 
-// What is said of how people signed in. Nothing tells whether a passkey's key is in hardware, so it is a proof of possession.
+// The authentication methods of each kind of sign-in. It is unknown whether a passkey's key is in hardware, so it counts as proof of
+// possession.
 var (
 	methodsPasskey        = []string{"pop", "user", "mfa"}
 	methodsPasskeyAndCode = []string{"pop", "user", "otp", "mfa"}

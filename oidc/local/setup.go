@@ -26,8 +26,8 @@ const (
 	EmergencyPath = "/login/emergency"
 )
 
-// link is what a set-up link carries, sealed: leave to set up how one address of one organization signs in. The ledger knows
-// the newest one of each address, until it is used or what the address signs in with has changed.
+// link is the sealed content of a setup link: permission to set up the sign-in of one address of one organization. The ledger knows the
+// newest links of each address, until one is used or the address's credentials change.
 type link struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
@@ -38,7 +38,7 @@ type link struct {
 // hash is what the ledger knows of the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
-// OrganizationOf returns whose a mailed link is, by its token, also where it works no more; empty: it is none of ours.
+// OrganizationOf returns the organization of a mailed link's token, even an expired one; empty if the token is not ours.
 func (s *Service) OrganizationOf(token string) directory.OrganizationID {
 	var l link // a takeBackLink names it in the same way
 	if s.unseal(setupName, token, maxLink, &l) != nil && s.unseal(takeBackName, token, maxLink, &l) != nil {
@@ -52,15 +52,14 @@ var ErrTooManyMails error = &directory.Error{
 	Kind: directory.KindTooLarge, Field: "email", Detail: "this address got many mails just now; wait a quarter of an hour", RetryAfter: 15 * time.Minute,
 }
 
-// Operations lists those of the API that the service runs.
+// Operations lists the API operations that the service runs.
 func (s *Service) Operations() []api.Bound {
 	return []api.Bound{api.Bind(api.Do.MailSetup, s.MailSetup)}
 }
 
-// MailSetup mails an address of an organization the link to the page where its owner sets up passkeys and recovery codes; who is invited
-// and has to come through the identity provider is told where that begins.
-// The error is a *directory.Error: KindNotFound (no such organization), KindInvalid (the address may not sign in here),
-// KindUnavailable (no leader, no mail server, or it did not take the letter); or ErrTooManyMails.
+// MailSetup mails an address of an organization the link to set up passkeys and recovery codes. An invited person who must use the
+// identity provider gets its sign-in link instead. The error is a *directory.Error: KindNotFound (no such organization), KindInvalid
+// (the address may not sign in here), KindUnavailable (no leader, no mail server, or it did not accept the letter); or ErrTooManyMails.
 func (s *Service) MailSetup(ctx context.Context, at api.At, in api.SetupMail) (none api.None, err error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -270,7 +269,7 @@ func (s *Service) setupMail(ctx context.Context, token, place string, visit *Vis
 	return s.mailCode(ctx, &c, &at.who, visit, place)
 }
 
-// goOn returns the link to go on with: the one that was followed is void now.
+// goOn returns the link for the next step: the one that was followed is used up.
 func (s *Service) goOn(at *setup, made Enrolled) (Enrolled, *Refusal) {
 	token, err := s.sealLink(&at.link)
 	if err != nil {
@@ -280,7 +279,7 @@ func (s *Service) goOn(at *setup, made Enrolled) (Enrolled, *Refusal) {
 	return made, nil
 }
 
-// linkReason is ledgerReason for what was asked by a link, which may have been used meanwhile.
+// linkReason is ledgerReason for a request by a link, which may have been used meanwhile.
 func linkReason(err error) Reason {
 	if directory.KindOf(err) == directory.KindStale {
 		return ReasonLink

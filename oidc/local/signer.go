@@ -11,7 +11,7 @@ import (
 // maxEmail bounds an address, RFC 5321 §4.5.3.1.
 const maxEmail = 254
 
-// foldEmail returns the comparison key of an address that was typed; empty if it is none.
+// foldEmail returns the comparison key of a typed address; empty if it is invalid.
 func foldEmail(typed string) string {
 	email := directory.Fold(strings.TrimSpace(typed))
 	if len(email) > maxEmail || directory.EmailDomain(email) == "" {
@@ -32,13 +32,14 @@ type signer struct {
 	invitation *directory.Invitation // nil: none, or it was accepted
 }
 
-// signerOf says what a folded address is to an organization. The ledger judges the same again when the session opens.
+// signerOf returns the kind of account that a folded address has in an organization. The ledger checks this again when the session
+// opens.
 func signerOf(o *state.Organization, email string) (signer, bool) {
 	who, ok := accountOf(o, email)
 	return who, ok && !who.mustUseProvider()
 }
 
-// accountOf is signerOf for those, too, who have to come through the identity provider.
+// accountOf is signerOf, but includes people who must use the identity provider.
 func accountOf(o *state.Organization, email string) (signer, bool) {
 	kind, user := o.AccountKind(email)
 	if kind == directory.AccountNone || kind == directory.AccountInvited && !user.Active {
@@ -61,7 +62,7 @@ func (w *signer) takesRecovery() bool {
 	return w.kind == directory.AccountRoot || w.kind == directory.AccountBreakGlass
 }
 
-// actor names the signer in the ledger: never by the address. Somebody who breaks glass is named by the session.
+// actor identifies the signer in the ledger, never by address. A break-glass signer is identified by the session.
 func (w *signer) actor(session directory.SessionID) string {
 	if w.kind == directory.AccountBreakGlass {
 		return "break-glass:" + string(session)

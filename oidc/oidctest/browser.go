@@ -68,11 +68,9 @@ func (b *Browser) SetCookies(u *url.URL, cookies []*http.Cookie) { b.client.Jar.
 // Do sends one request with the browser's cookies and follows nothing.
 func (b *Browser) Do(req *http.Request) (*http.Response, error) { return buffered(b.client.Do(req)) }
 
-// SignIn opens startURL and walks on: redirects are followed, the login form
-// is filled once, a form_post answer is submitted, and so is a form on the page
-// of startURL itself that asks for an e-mail address only. It returns the first
-// answer that leads nowhere (its body is in memory), and the URLs visited in
-// order. A wrong password ends with the login page.
+// SignIn opens startURL and continues like a person: it follows redirects, fills in the login form once, and submits a form_post
+// response, and a form at startURL that asks only for an e-mail address. It returns the first response that leads nowhere (its body is
+// in memory), and the URLs visited in order. A wrong password ends with the login page.
 func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) (*http.Response, []string, error) {
 	step, err := get(ctx, startURL)
 	if err != nil {
@@ -161,7 +159,7 @@ func get(ctx context.Context, rawURL string) (*http.Request, error) {
 	return req, nil
 }
 
-// buffered reads the body, so that nobody has to close it.
+// buffered reads the body, so that the caller need not close it.
 func buffered(resp *http.Response, err error) (*http.Response, error) {
 	if err != nil {
 		return nil, err

@@ -80,14 +80,14 @@ const (
 	TokenNoIDToken Fault = "token_no_id_token"
 	PKCEIgnored    Fault = "pkce_ignored" // verifier not compared
 	CodeReusable   Fault = "code_reusable"
-	CodeBurnt      Fault = "code_burnt" // a client that is not let in uses the code up
+	CodeBurnt      Fault = "code_burnt" // a failed client authentication invalidates the code
 )
 
 // Faults of userinfo.
 const (
 	UserinfoOtherSub      Fault = "userinfo_other_sub"
 	UserinfoNoSub         Fault = "userinfo_no_sub"
-	UserinfoEmailVerified Fault = "userinfo_email_verified" // says true, whatever is so
+	UserinfoEmailVerified Fault = "userinfo_email_verified" // always says true
 	UserinfoOtherIss      Fault = "userinfo_other_iss"      // carries iss and aud of another
 	UserinfoFails         Fault = "userinfo_fails"          // 500
 	UserinfoHuge          Fault = "userinfo_huge"           // 64 MiB

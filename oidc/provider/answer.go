@@ -12,20 +12,20 @@ import (
 	"domicile/internal/egress"
 )
 
-// Trouble is what was wrong with a provider, roughly.
+// Trouble is the kind of a provider's failure.
 type Trouble uint8
 
 // The troubles.
 const (
-	// Down is no answer, or one that says "not now".
+	// Down is no response, or a temporary error.
 	Down Trouble = iota
-	// Unreadable is an answer that is not what was asked for: a page, too much of it, another issuer's document.
+	// Unreadable is an unexpected response: a web page, an oversized body, another issuer's document.
 	Unreadable
-	// Refused is an answer that says no.
+	// Refused is a rejection.
 	Refused
 )
 
-// Error is why an answer was of no use. Its text and its measures have none of the provider's words.
+// Error describes an unusable response. Its text and measures contain none of the provider's text.
 type Error struct {
 	Trouble Trouble
 	Status  int    // 0: there was no answer
@@ -48,7 +48,7 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Measures says in numbers what came, for logs and for the owner.
+// Measures describes the response in numbers, for logs and for the owner.
 func (e *Error) Measures() []slog.Attr {
 	if e.Status == 0 {
 		return nil
@@ -72,7 +72,7 @@ func (a *answer) fail(trouble Trouble, cause error) *Error {
 	return &Error{Trouble: trouble, Status: a.status, Media: mediaOf(a.header), Bytes: len(a.body), Cause: cause}
 }
 
-// trouble tells of a status whether it is worth another try in a moment.
+// trouble classifies a status by whether a retry may help.
 func (a *answer) trouble(otherwise Trouble) Trouble {
 	switch {
 	case a.status >= http.StatusInternalServerError, a.status == http.StatusTooManyRequests, a.status == http.StatusRequestTimeout:
@@ -85,7 +85,7 @@ func (a *answer) trouble(otherwise Trouble) Trouble {
 // mark is what some programs put before UTF-8 text.
 var mark = []byte("\xef\xbb\xbf")
 
-// read reads an answer. What it is labelled as does not matter to anybody.
+// read reads a response, whatever its content type.
 func read(resp *http.Response) (*answer, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)

@@ -15,11 +15,11 @@ import (
 
 const maxProviders = 4096
 
-// Deps is what a Client needs; all of it.
+// Deps is what a Client needs. All fields are required.
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	HTTP     *http.Client // the guarded way out (egress); redirects must be off
+	HTTP     *http.Client // the guarded client (egress); redirects must be off
 	Now      func() time.Time
 	Logger   *slog.Logger
 	Metrics  *Metrics
@@ -49,7 +49,7 @@ func New(deps Deps) *Client {
 // Run keeps new documents in the ledger, until ctx ends.
 func (c *Client) Run(ctx context.Context) { c.shelf.run(ctx) }
 
-// Flush keeps those that wait now.
+// Flush stores the waiting documents now.
 func (c *Client) Flush(ctx context.Context) { c.shelf.flush(ctx) }
 
 // Of returns the provider of an issuer.
@@ -66,7 +66,7 @@ func (c *Client) Of(issuer string) *Provider {
 	return found
 }
 
-// makeRoom forgets the provider that was not asked for the longest time when there are too many.
+// makeRoom evicts the least recently used provider when there are too many.
 func (c *Client) makeRoom() {
 	if len(c.byID) < maxProviders {
 		return
@@ -112,7 +112,7 @@ func (c *Client) open(issuer string) *Provider {
 	return opened
 }
 
-// document asks for a discovery document or key set, and how long its provider says that it lives.
+// document fetches a discovery document or key set, and returns it with its cache lifetime.
 func (c *Client) document(ctx context.Context, of *Provider, e endpoint, address string) ([]byte, time.Duration, error) {
 	answer, err := c.fetch.get(ctx, e, address, "")
 	if err != nil {

@@ -9,29 +9,29 @@ import (
 )
 
 const (
-	retryPause    = 30 * time.Second // between two attempts of one kind that did not help, while an older copy can serve
-	failPause     = 5 * time.Second  // for which a failure answers for the provider where no copy can serve
-	renewPatience = 3 * time.Second  // for a renewal while an older copy can serve: two tries of a packet
+	retryPause    = 30 * time.Second // between failed attempts of one kind, while an older copy can be used
+	failPause     = 5 * time.Second  // for how long a failure is cached if there is no usable copy
+	renewPatience = 3 * time.Second  // for a refresh while an older copy can be used: two tries of a packet
 )
 
 // source is where a document comes from, and where it is kept besides this node's memory.
 type source[T any] struct {
 	fetch  func(context.Context) (text []byte, life time.Duration, err error) // asks the provider
-	parse  func([]byte) (T, error)                                            // refuses what is not acceptable
-	recall func(context.Context) kept                                         // what the ledger has of it
-	keep   func(context.Context, kept, kept)                                  // told of a new copy, after the one before; it must not block
+	parse  func([]byte) (T, error)                                            // rejects invalid documents
+	recall func(context.Context) kept                                         // returns the ledger's copy
+	keep   func(context.Context, kept, kept)                                  // called with each new copy and the previous one; must not block
 }
 
-// kept is a document as it came; a zero time: none.
+// kept is a raw document; a zero time: none.
 type kept struct {
 	text    string
 	fetched time.Time
-	life    time.Duration // how long it may be used without asking again, as the provider said; 0: it did not say
+	life    time.Duration // its cache lifetime according to the provider; 0: not given
 }
 
-// document is a provider's document that is fetched when it is needed, by one caller at a time, and served stale while
-// the provider is down: this node's own copy, or the one that another node left in the ledger. The ledger is looked at before
-// the provider is asked. A failure is remembered for the moment that callers who waited for it need, never longer.
+// document is a provider's document that is fetched on demand, by one caller at a time. While the provider is down, a stale copy is
+// served: this node's own, or one that another node stored in the ledger. The ledger is checked before the provider is asked. A failure
+// is cached only briefly, for the callers that waited for it.
 type document[T any] struct {
 	source[T]
 	now   func() time.Time
@@ -44,7 +44,7 @@ type document[T any] struct {
 	copy    copied[T] // guarded by mu, as all below
 	failure error     // of the last attempt
 	failed  time.Time // the last attempt that failed
-	forced  time.Time // the last renewal that somebody asked for although the copy was fresh
+	forced  time.Time // the last refresh that a caller forced although the copy was fresh
 }
 
 // copied is a document that was read.
@@ -57,8 +57,8 @@ func newDocument[T any](now func() time.Time, fresh, stale time.Duration, from s
 	return &document[T]{source: from, now: now, fresh: fresh, stale: stale, turn: make(chan struct{}, 1)}
 }
 
-// get returns a copy that is fresh, or a stale one if the provider cannot be asked. The ledger's comes first where it is newer: what a
-// provider took back on one node is taken back on all.
+// get returns a fresh copy, or a stale one if the provider is unreachable. The ledger's copy wins if it is newer, so that all nodes
+// learn when a provider withdraws a key.
 func (d *document[T]) get(ctx context.Context) (T, error) {
 	d.adopt(ctx)
 	held, usable := d.peek()
@@ -68,8 +68,8 @@ func (d *document[T]) get(ctx context.Context) (T, error) {
 	return d.renew(ctx, held.fetched, d.isFresh)
 }
 
-// getNewer returns a newer copy than the one that a caller found wanting. The provider is asked at most once in 30 seconds,
-// however many callers are not content; in between they get the copy that is there.
+// getNewer returns a newer copy than the one that a caller rejected. The provider is asked at most once in 30 seconds, however many
+// callers ask; in between they get the current copy.
 func (d *document[T]) getNewer(ctx context.Context) (T, error) {
 	held, _ := d.peek()
 	return d.renew(ctx, held.fetched, nil)
@@ -92,9 +92,8 @@ func (d *document[T]) adopt(ctx context.Context) (T, bool) {
 	return left.value, true
 }
 
-// refresh asks the provider, unless a copy of this node's or the ledger's is younger than age, or will outlive the next turn
-// where the provider said how long it lives. Unlike the others it gives an error where the provider does not answer and an older
-// copy can serve.
+// refresh fetches the document, unless this node's or the ledger's copy is younger than age, or has a cache lifetime beyond the next
+// run. Unlike the other methods, it returns an error if the provider does not respond, even if an older copy is usable.
 func (d *document[T]) refresh(ctx context.Context, age, turn time.Duration) error {
 	young := func(k kept) bool {
 		limit := age
@@ -136,7 +135,7 @@ func (d *document[T]) recently(moment *time.Time) bool {
 	return d.now().Sub(*moment) < retryPause
 }
 
-// failedNow returns the failure of an attempt a moment ago.
+// failedNow returns the error of a recent attempt.
 func (d *document[T]) failedNow() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -146,8 +145,8 @@ func (d *document[T]) failedNow() error {
 	return nil
 }
 
-// renew waits for its turn and fetches, unless another caller has brought a copy newer than the one known, or the ledger has one
-// that is enough; without enough none is, and the caller is not content with what it knows.
+// renew waits for its turn and fetches, unless another caller has fetched a newer copy than the known one, or the ledger has one that
+// satisfies enough. Without enough, no ledger copy does, because the caller has rejected what it knows.
 func (d *document[T]) renew(ctx context.Context, known time.Time, enough func(kept) bool) (T, error) {
 	var none T
 	select {
@@ -190,7 +189,7 @@ func (d *document[T]) renew(ctx context.Context, known time.Time, enough func(ke
 	return none, err
 }
 
-// settle notes how an attempt ended: with a copy to serve, or why there is no newer one than that.
+// settle records the result of an attempt: a copy to serve, or the reason why there is no newer one.
 func (d *document[T]) settle(made copied[T], failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -125,8 +125,8 @@ func TestDocument_life(t *testing.T) {
 	o.gets(t, "the provider says nothing any more", refresh, 2, 1)
 }
 
-// TestDocument_ledger: what another node left in the ledger serves before the provider is asked, as long as it is fresh, and
-// where the provider does not answer, as long as it is not too old.
+// TestDocument_ledger: another node's copy in the ledger is used instead of a fetch while it is fresh, and after a failed fetch while
+// it is not too old.
 func TestDocument_ledger(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	at := func(text string, age, life time.Duration) kept { return kept{text, now.Add(-age), life} }

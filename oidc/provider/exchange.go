@@ -13,7 +13,7 @@ import (
 
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer" // RFC 7523 §2.2
 
-// Exchange is what a code is traded with at the token endpoint (Core §3.1.3).
+// Exchange holds the parameters of a code exchange at the token endpoint (Core §3.1.3).
 type Exchange struct {
 	Code        string
 	Verifier    string // of PKCE
@@ -24,7 +24,7 @@ type Exchange struct {
 	Assertion   string
 }
 
-// Tokens is what a code bought, as far as anybody needs it.
+// Tokens are the parts of a token response that we use.
 type Tokens struct {
 	ID     string // the ID token; empty: there was none
 	Access string
@@ -61,8 +61,7 @@ func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tok
 	return tokensOf(answer)
 }
 
-// tokensOf reads an answer of the token endpoint: JSON, whatever it is labelled as, or a form, which some providers of before the
-// standard send.
+// tokensOf parses a token response: JSON, whatever its content type, or a form, which some pre-standard providers send.
 func tokensOf(a *answer) (Tokens, error) {
 	member, readable := membersOf(a.body)
 	if code := member("error"); a.status/100 != 2 || code != "" {

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// TestExchange_answers: what a token endpoint answers is read as it is meant, whatever it is labelled as.
+// TestExchange_answers: a token response is parsed whatever its content type.
 func TestExchange_answers(t *testing.T) {
 	const good = `{"access_token":"a","id_token":"i","token_type":"Bearer","expires_in":3600}`
 	var status int

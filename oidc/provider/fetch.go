@@ -58,8 +58,8 @@ func (f *fetcher) endpointURL(address string) error {
 	return nil
 }
 
-// lifeOf reads for how long a document may be used without asking again (RFC 9111 §4.2), within bounds: a provider cannot have
-// itself asked with every sign-in, and a key that it withdraws goes within a day. 0: it does not say.
+// lifeOf returns a document's cache lifetime (RFC 9111 §4.2), within limits: a provider cannot force a request for every sign-in, and a
+// key that it withdraws is dropped within a day. 0: not given.
 func lifeOf(header http.Header) time.Duration {
 	for directive := range strings.SplitSeq(strings.Join(header.Values("Cache-Control"), ","), ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(directive), "=")
@@ -73,7 +73,7 @@ func lifeOf(header http.Header) time.Duration {
 		if err != nil {
 			return 0
 		}
-		age, _ := strconv.ParseUint(header.Get("Age"), 10, 31) // spent in caches on the way; none where it cannot be read
+		age, _ := strconv.ParseUint(header.Get("Age"), 10, 31) // time spent in caches; 0 if it is unreadable
 		return min(max(time.Duration(seconds)*time.Second-time.Duration(age)*time.Second, minLife), maxLife)
 	}
 	return 0
@@ -116,7 +116,7 @@ func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*answer, err
 	return read(resp)
 }
 
-// boundedBody fails where a body goes on past its limit, instead of looking like one that ended there.
+// boundedBody fails if a body exceeds its limit, instead of truncating it silently.
 type boundedBody struct {
 	io.ReadCloser
 	left int64

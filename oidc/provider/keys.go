@@ -111,8 +111,8 @@ func parseKey(raw json.RawMessage) (verificationKey, bool) {
 	return verificationKey{id: jwk.KeyID, alg: jwk.Algorithm, key: jwk.Key}, true
 }
 
-// withoutCertificate returns a key without what says the same as a certificate (RFC 7517 §4.6 to 4.9). Nobody looks at that here, and
-// some have one that cannot be read: of a negative serial number, or in the wrong alphabet.
+// withoutCertificate returns a key without its certificate members (RFC 7517 §4.6 to 4.9). They are not used here, and some providers
+// send unparsable ones: with a negative serial number, or in the wrong base64 alphabet.
 func withoutCertificate(raw json.RawMessage) json.RawMessage {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {
@@ -161,7 +161,7 @@ type KeySet struct {
 	keys    *document[[]verificationKey]
 	alg, id string // of the token's header
 	Payload []byte // once verified
-	Down    error  // why the keys could not be had
+	Down    error  // why the keys could not be loaded
 }
 
 // VerifySignature implements gooidc.KeySet. Keys that the provider published since the last look are taken from the ledger, where

@@ -13,7 +13,7 @@ type Metrics struct {
 	moved     prometheus.Counter
 }
 
-// NewMetrics registers the metrics, with every series that there can be.
+// NewMetrics registers the metrics, and initializes all of their series.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{

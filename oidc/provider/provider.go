@@ -36,7 +36,7 @@ type Metadata struct {
 	SendsIssuer           bool // RFC 9207
 }
 
-// readMetadata reads a discovery document. A member of another type than it should have is as good as absent.
+// readMetadata parses a discovery document. A member of the wrong type counts as absent.
 func readMetadata(text []byte) (*Metadata, error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || members == nil {
@@ -76,7 +76,7 @@ func (p *Provider) Enter() (leave func(), ok bool) {
 // maxDrift is the largest difference for which a provider's clock is taken into account.
 const maxDrift = 5 * time.Minute
 
-// note reads the provider's clock off an answer. Caches on the way may have kept it.
+// note reads the provider's clock from a response, which may have come from a cache.
 func (p *Provider) note(a *answer, now time.Time) {
 	date, err := http.ParseTime(a.header.Get("Date"))
 	if drift := date.Sub(now); err == nil && a.header.Get("Age") == "" && drift.Abs() <= maxDrift {
@@ -84,13 +84,13 @@ func (p *Provider) note(a *answer, now time.Time) {
 	}
 }
 
-// Clock returns the time at the provider, as far as it is known: what is signed for it is judged by that.
+// Clock returns the estimated time at the provider, which checks our signed assertions against its own clock.
 func (p *Provider) Clock(now time.Time) time.Time {
 	return now.Add(time.Duration(p.drift.Load()) * time.Second)
 }
 
-// NewerMetadata returns a newer discovery document than the one that a caller found wanting, if there is any. The provider is asked
-// for it every 30 seconds at most.
+// NewerMetadata returns a newer discovery document than the one that a caller rejected, if there is one. The provider is asked at most
+// every 30 seconds.
 func (p *Provider) NewerMetadata(ctx context.Context) (*Metadata, error) { return p.meta.getNewer(ctx) }
 
 // Keys verifies one token, by what its header says of the key.

@@ -17,9 +17,9 @@ const (
 	refreshTurn = 17 * time.Minute // until the next run of the job, at the latest
 )
 
-// Refresh asks every provider that an enabled connection signs in at for its documents, a few at a time, so that
-// the ledger's copies are young when a provider fails, and no other node need ask. One node of the region does it, every 15
-// minutes, and leaves alone what its provider said is good for longer; it writes nothing itself, Run does. The error tells how many did not answer, or that ctx ended.
+// Refresh fetches the documents of every provider with an enabled connection, a few at a time, so that the ledger's copies are recent when a provider
+// fails, and no other node has to fetch them. One node of the region calls it every 15 minutes. It skips documents with a longer cache lifetime, and
+// writes nothing itself; Run does. The error says how many providers did not respond, or that ctx ended.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {

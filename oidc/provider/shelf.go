@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	maxKeeping   = 64               // documents that wait to be kept; those over it are offered again when they are fetched next
+	maxKeeping   = 64               // documents that wait to be stored; further ones are queued again at their next fetch
 	keepPatience = 10 * time.Second // for one of them: as long as a command may wait for a new leader
 	keepTries    = 3                // while other nodes keep others
 	maxNamed     = 10               // connections in a log line
@@ -21,8 +21,8 @@ const (
 	actor = "oidc" // who wrote it
 )
 
-// shelf is the ledger as the place where providers' documents are kept, so that a node that has just started can sign
-// people in while a provider's discovery and keys cannot be asked for, and the others need not ask.
+// shelf stores providers' documents in the ledger. So a node that has just started can sign people in while a provider's discovery
+// document and keys are unreachable, and other nodes need not fetch them.
 type shelf struct {
 	proposer command.Proposer
 	viewer   state.Viewer
@@ -34,13 +34,13 @@ type shelf struct {
 	waiting map[shelfPlace]bool // in the queue or under way; guarded by mu
 }
 
-// shelfPlace is where one document stands.
+// shelfPlace identifies one document.
 type shelfPlace struct {
 	issuer   string
 	document directory.ProviderDocument
 }
 
-// shelved is a document that may be news to the ledger.
+// shelved is a document that may be new to the ledger.
 type shelved struct {
 	shelfPlace
 	kept
@@ -73,7 +73,7 @@ func copyIn(view *state.View, place shelfPlace) directory.ProviderCopy {
 	return directory.ProviderCopy{}
 }
 
-// noteMoves says where an endpoint has gone to another host.
+// noteMoves reports endpoints that have moved to another host.
 func (s *shelf) noteMoves(ctx context.Context, issuer string, old, made kept) {
 	moves := movesBetween(old.text, made.text)
 	view, err := s.viewer.View(ctx, state.Local())
@@ -89,7 +89,7 @@ func (s *shelf) noteMoves(ctx context.Context, issuer string, old, made kept) {
 		slog.Any("endpoints", endpoints), slog.Any("connections", connectionsTo(view, issuer)))
 }
 
-// keep queues a document that is news to the ledger.
+// keep queues a document that is new to the ledger.
 func (s *shelf) keep(ctx context.Context, place shelfPlace, made kept) {
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil || news(view, shelved{place, made}) == nil {
@@ -107,7 +107,7 @@ func (s *shelf) keep(ctx context.Context, place shelfPlace, made kept) {
 	}
 }
 
-// news returns the command that keeps a document; nil where the ledger has it, or cannot take it.
+// news returns the command that stores a document; nil if the ledger has it, or cannot store it.
 func news(view *state.View, made shelved) *command.PutProvider {
 	held := copyIn(view, made.shelfPlace)
 	put := &command.PutProvider{
@@ -130,8 +130,7 @@ func news(view *state.View, made shelved) *command.PutProvider {
 	return put
 }
 
-// run writes what waits, one document at a time, until ctx ends. What cannot be written is offered again with its next
-// fetch.
+// run writes the queued documents, one at a time, until ctx ends. One that cannot be written is queued again at its next fetch.
 func (s *shelf) run(ctx context.Context) {
 	for {
 		select {
@@ -167,7 +166,7 @@ func (s *shelf) write(ctx context.Context, made shelved) {
 	delete(s.waiting, made.shelfPlace)
 }
 
-// tryWrite writes a document over the one that this node sees, and again where another node has written meanwhile.
+// tryWrite replaces the document that this node sees, and retries if another node has written meanwhile.
 func (s *shelf) tryWrite(ctx context.Context, made shelved) error {
 	freshness, err := state.Local(), error(nil)
 	for range keepTries {

@@ -23,7 +23,7 @@ import (
 // maxEnvelope bounds a line of an archive, as the API does.
 const maxEnvelope = 1 << 20
 
-// readArchive gives each part of an archive to take, shows progress, and returns the index.
+// readArchive passes each part of an archive to take, shows progress, and returns the index.
 func readArchive(cmd *cobra.Command, in io.Reader, take func(part *api.Envelope) error) (index api.Envelope, err error) {
 	read, shown := &counted{Reader: in}, time.Now()
 	lines := bufio.NewScanner(read)
@@ -50,7 +50,7 @@ func readArchive(cmd *cobra.Command, in io.Reader, take func(part *api.Envelope)
 	return index, errors.Join(errors.New("the archive ends before its index: it is cut off, or not an archive"), lines.Err())
 }
 
-// askAbout has an operation run about an organization, which its path names by id.
+// askAbout runs an operation on an organization, which the path names by id.
 func askAbout[In, Out any](ctx context.Context, c *client, o api.Operation[In, Out], id string, in any) (out Out, err error) {
 	method, path, _ := strings.Cut(o.Address(url.PathEscape(id), url.PathEscape(id)), " ")
 	err = c.call(ctx, method, path, in, &out)
@@ -85,5 +85,5 @@ func (c *client) upload(cmd *cobra.Command, archive io.Reader) (api.Envelope, er
 	return index, err
 }
 
-// partsAtOnce is few: the writes of other organizations queue behind them.
+// partsAtOnce is small because the writes of other organizations queue behind the parts.
 const partsAtOnce = 4

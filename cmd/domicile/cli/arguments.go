@@ -18,7 +18,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 // oldID is an id from before ids began with a letter or digit: 32 bytes as base64url, of which one in 64 began with a hyphen.
 var oldID = regexp.MustCompile(`^-[A-Za-z0-9_-]{42}$`)
 
-// hyphenated moves an id that begins with a hyphen behind "--", where it is no flag. It is the last argument of its command.
+// hyphenated moves an id that begins with a hyphen behind "--", so that it is not read as a flag. It is the command's last argument.
 func hyphenated(root *cobra.Command, args []string) []string {
 	at := slices.IndexFunc(args, oldID.MatchString)
 	if at < 1 || slices.Contains(args[:at], "--") || takesValue(root, args, args[at-1]) {

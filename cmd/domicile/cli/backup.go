@@ -84,7 +84,7 @@ func (c *client) backup(ctx context.Context, w io.Writer, ring *seal.Keyring) (s
 	if ring != nil {
 		found, err := storage.VerifyBackup(bufio.NewReader(copied), ring)
 		if err != nil {
-			_, _ = io.Copy(io.Discard, body) // until then the node makes no other one
+			_, _ = io.Copy(io.Discard, body) // until then the node starts no other backup
 			return 0, nil, err
 		}
 		summary = &found
@@ -95,7 +95,7 @@ func (c *client) backup(ctx context.Context, w io.Writer, ring *seal.Keyring) (s
 	return sent.size, summary, nil
 }
 
-// counted counts what is read.
+// counted counts the bytes that are read.
 type counted struct {
 	io.Reader
 	size int64

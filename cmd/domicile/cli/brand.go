@@ -58,7 +58,7 @@ func newBrandSetCommand(n noun[api.Brand]) *cobra.Command {
 	return cmd
 }
 
-// readLogo returns a file as the API takes it; of one that is too large, enough for the region to say so.
+// readLogo returns a file in the API's format. If it is too large, it reads just enough for the region to refuse it.
 func readLogo(path string, stdin io.Reader) (string, error) {
 	switch {
 	case path == "":

@@ -78,7 +78,7 @@ func (c *carrier) copy(ctx context.Context) error {
 	return c.printArrival(c.cmd, &arrival)
 }
 
-// move goes on from wherever the move is.
+// move continues a move from its current state.
 func (c *carrier) move(ctx context.Context) error {
 	move, err := askAbout(ctx, c.from, api.Do.GetMove, c.id, nil)
 	if err == nil && (move.Other == nil || move.State == "arrived" || move.Other.Cluster != c.destination.Cluster) {
@@ -128,7 +128,7 @@ func (c *carrier) switchOver(ctx context.Context) (api.Arrival, error) {
 	return arrival, err
 }
 
-// deliver carries an archive and has it imported.
+// deliver transfers an archive and imports it.
 func (c *carrier) deliver(ctx context.Context, order api.ArchiveOrder) (api.Arrival, error) {
 	index, err := c.carry(ctx, order)
 	if err != nil {
@@ -141,7 +141,7 @@ func (c *carrier) deliver(ctx context.Context, order api.ArchiveOrder) (api.Arri
 	return arrival, nil
 }
 
-// carry brings the other cluster the parts that it lacks, and returns their index.
+// carry uploads the parts that the other cluster lacks, and returns their index.
 func (c *carrier) carry(ctx context.Context, order api.ArchiveOrder) (api.Envelope, error) {
 	has, err := askAbout(ctx, c.to, api.Do.ListArchiveParts, c.id, nil)
 	if err != nil {

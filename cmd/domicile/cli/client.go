@@ -33,7 +33,7 @@ type target struct {
 	tokenFile string
 	dev       string
 	region    string
-	owner     string // organization whose things a command is about instead of the region's, where it has a flag for that
+	owner     string // set by a flag: the command is about this organization instead of the region
 	Output
 }
 
@@ -47,7 +47,7 @@ func (t *target) flags(cmd *cobra.Command) {
 	t.Flag(cmd)
 }
 
-// client finds out where to go and with which token.
+// client resolves the address and the token.
 func (t *target) client() (*client, error) {
 	if t.dev != "" {
 		if t.url != "" || t.tokenFile != "" {
@@ -114,7 +114,7 @@ type client struct {
 	base     string
 	token    seal.Secret
 	http     *http.Client
-	patience time.Duration // for how long it asks again if the region is busy; 0: not at all
+	patience time.Duration // how long it retries while the region is busy; 0: no retries
 }
 
 const (
@@ -133,7 +133,7 @@ func newClient(base string, token seal.Secret) *client {
 	}
 }
 
-// apiError is a refusal of the API: the problem's own words (RFC 9457).
+// apiError is an error response of the API (RFC 9457).
 type apiError struct {
 	Status    int    `json:"status"`
 	Title     string `json:"title"`
@@ -144,10 +144,11 @@ type apiError struct {
 	Also    []api.Fault        `json:"also"`
 	Preview *api.AccessPreview `json:"access_preview"`
 
-	after time.Duration // when to ask again (Retry-After); 0: the region does not say
+	after time.Duration // when to retry (Retry-After); 0: not given
 }
 
-// Error returns detail and field, those of whatever else is wrong with the request, and for faults of the service the id under which its logs have the request.
+// Error returns the detail and field of each problem with the request. For server errors it adds the request id, by which the operator finds the
+// request in the logs.
 func (e *apiError) Error() string {
 	text := e.Detail
 	if text == "" {
@@ -187,10 +188,10 @@ func (c *client) forMany() {
 	c.http.Transport, c.patience = transport, 10*time.Minute
 }
 
-// atOnce is how many requests are under way where there are thousands.
+// atOnce is the number of concurrent requests in a bulk job.
 const atOnce = 8
 
-// each runs something for each of n things, some of them at the same time.
+// each runs a function for each of n items, several at a time.
 func each(ctx context.Context, n int, run func(ctx context.Context, i int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(atOnce)
@@ -200,7 +201,7 @@ func each(ctx context.Context, n int, run func(ctx context.Context, i int) error
 	return group.Wait()
 }
 
-// patiently asks again when a busy region wants that, for as long as the client is patient.
+// patiently retries while a busy region asks for it, until the client's patience is used up.
 func (c *client) patiently(ctx context.Context, ask func() error) error {
 	for end := time.Now().Add(c.patience); ; {
 		err := ask()
@@ -216,7 +217,7 @@ func (c *client) patiently(ctx context.Context, ask func() error) error {
 	}
 }
 
-// call sends in, where there is one, as JSON and reads the answer into out, where there is one. Refusals are *apiError.
+// call sends in as JSON and decodes the response into out; both are optional. Refusals are *apiError.
 func (c *client) call(ctx context.Context, method, path string, in, out any) error {
 	return c.patiently(ctx, func() error { return c.callOnce(ctx, method, path, in, out) })
 }
@@ -267,7 +268,7 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 	return nil
 }
 
-// open begins an answer of any size. It waits for its beginning as long as for other answers, and then for as long as it takes.
+// open starts to read a response of any size. The usual timeout applies until the response begins, and none after that.
 func (c *client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	return c.download(ctx, http.MethodGet, path, nil)
 }
@@ -305,7 +306,7 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, refusalOf(resp, answer)
 }
 
-// pages gives the rows of a list page by page, in as few pages as the region allows.
+// pages yields the rows of a list page by page, with the largest page size that the region allows.
 func pages[T any](ctx context.Context, c *client, path, member string, query url.Values) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
 		query := maps.Clone(query)
@@ -366,13 +367,13 @@ var organizationID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{
 
 var errNoSlugs = errors.New("this key has not the right organizations:read, which finds an organization by its slug")
 
-// noOrganization is the name of one that there is not.
+// noOrganization is the error for a name that matches no organization.
 type noOrganization string
 
 // Error implements error.
 func (n noOrganization) Error() string { return fmt.Sprintf("there is no organization %q", string(n)) }
 
-// organization resolves what a person calls an organization, its slug or its id, to its path.
+// organization resolves a slug or id to the organization's path.
 func (c *client) organization(ctx context.Context, name string) (string, error) {
 	name, err := text.Slug(name)
 	switch {

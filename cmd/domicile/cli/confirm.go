@@ -14,17 +14,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// destructive are the verbs of commands that take something away. A command with one of them asks before it does so when
-// somebody sits at a terminal, and elsewhere wants --yes.
+// destructive are the verbs of commands that remove something. Such a command asks for confirmation on a terminal, and requires --yes
+// elsewhere.
 var destructive = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "remove", "rename", "revoke", "take-role", "unfreeze"}
 
-// unasked are those that were released before there was a question: scripts run them without --yes.
+// unasked are the destructive commands that were released without a confirmation: scripts run them without --yes.
 var unasked = []string{
 	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
 	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke", "user delete", "user erase",
 }
 
-// guard makes the destructive ones among a command and those below it ask.
+// guard adds the confirmation to a command and its subcommands, if they are destructive.
 func guard(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		guard(child)
@@ -48,7 +48,7 @@ func guard(cmd *cobra.Command) {
 	}
 }
 
-// confirm asks on a terminal whether a command is meant. Elsewhere nobody can be asked: it is refused, or runs as it always did.
+// confirm asks for confirmation on a terminal. Without a terminal, the command is refused, or runs as in earlier releases.
 func confirm(cmd *cobra.Command, args []string) error {
 	_, name, _ := strings.Cut(cmd.CommandPath(), " ")
 	said := append([]string{name}, args...)
@@ -70,12 +70,12 @@ func confirm(cmd *cobra.Command, args []string) error {
 	return ask(cmd, strings.Join(said, " ")+": "+lowerFirst(cmd.Short)+"?")
 }
 
-// atTerminal reports whether somebody can be asked.
+// atTerminal reports whether the command runs interactively.
 func atTerminal(cmd *cobra.Command) bool {
 	return isTerminal(cmd.InOrStdin()) && isTerminal(cmd.ErrOrStderr())
 }
 
-// ask puts a question to the person at the terminal. The command goes on with yes alone.
+// ask asks a question on the terminal. The command continues only if the answer is yes.
 func ask(cmd *cobra.Command, question string) error {
 	cmd.PrintErrf("%s (yes/no) ", visible(question))
 	answer, err := readLine(cmd.Context(), cmd.InOrStdin())
@@ -92,7 +92,7 @@ func ask(cmd *cobra.Command, question string) error {
 func readLine(ctx context.Context, in io.Reader) (string, error) {
 	answer := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(in).ReadString('\n') // what ends without an answer is none
+		line, _ := bufio.NewReader(in).ReadString('\n') // end of input counts as no answer
 		answer <- line
 	}()
 	select {
@@ -103,7 +103,7 @@ func readLine(ctx context.Context, in io.Reader) (string, error) {
 	}
 }
 
-// isTerminal reports whether somebody can read, or answer, there.
+// isTerminal reports whether a stream is a terminal.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
 	if !ok {

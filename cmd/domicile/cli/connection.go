@@ -110,12 +110,12 @@ func newConnectionAlgorithmCommand(n noun[api.Connection]) *cobra.Command {
 	return cmd
 }
 
-// scopesOf tells which scopes the provider is asked for.
+// scopesOf returns the scopes that are requested from the provider.
 func scopesOf(r *api.Registration) []string {
 	return []string{"scopes", strings.Join(append([]string{"openid profile email"}, r.Scopes...), " ")}
 }
 
-// found tells what a provider said of itself just now.
+// found formats the result of the provider's discovery.
 func found(d *api.Discovery) [][]string {
 	if d == nil {
 		return nil

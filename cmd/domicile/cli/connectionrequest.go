@@ -61,13 +61,13 @@ func newConnectionRequestCreateCommand(n noun[api.ConnectionRequest]) *cobra.Com
 	return cmd
 }
 
-// kept is a registration as it is put where its client secret stays: the secret has its end already.
+// kept returns a registration for an update that keeps the client secret, whose expiry date is already stored.
 func kept(r api.Registration) api.Registration {
 	r.SecretExpires = nil
 	return r
 }
 
-// asMembers returns a body by its members, so that others may be put over them. Lists that are nil are left out.
+// asMembers returns a body as its members, so that they can be overridden. Nil lists are left out.
 func asMembers(body any) (map[string]any, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
@@ -110,7 +110,7 @@ func newConnectionRequestEditCommand(n noun[api.ConnectionRequest]) *cobra.Comma
 	return cmd
 }
 
-// editOf returns a request as it is put.
+// editOf returns a request in the form that an update sends.
 func editOf(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	edit := api.ConnectionRequestEdit{Version: r.Version, RequestFields: api.RequestFields{
 		Registration: kept(r.Registration), BreakGlass: r.BreakGlass, Phone: r.Phone, DirectorySync: r.DirectorySync,
@@ -142,7 +142,7 @@ func newConnectionRequestStepCommand(
 	}}
 }
 
-// newConnectionRequestReviewCommand makes a step of the operator's, who says which version was reviewed.
+// newConnectionRequestReviewCommand creates a review step, in which the operator names the reviewed version.
 func newConnectionRequestReviewCommand[In any](n noun[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string) *cobra.Command {
 	cmd := show(n, verb, o, short)
 	cmd.Use += " --version N"
@@ -156,7 +156,7 @@ func newConnectionRequestReviewCommand[In any](n noun[api.ConnectionRequest], ve
 	return cmd
 }
 
-// changesOf tells what putting a request in force would change, and what the provider said.
+// changesOf shows what activating a request would change, and the provider's response.
 func changesOf(r *api.ConnectionRequest) [][]string {
 	rows := [][]string{scopesOf(&r.Registration)}
 	for _, c := range r.Changes {

@@ -58,7 +58,7 @@ func newCredentialsMailCommand(t *target) *cobra.Command {
 	}
 }
 
-// lastUsed tells when one of an address's passkeys was last used.
+// lastUsed returns when one of an address's passkeys was last used.
 func lastUsed(c *api.Credentials) string {
 	var last *time.Time
 	for _, p := range c.Passkeys {

@@ -45,7 +45,7 @@ func newDomainVerifyCommand(n noun[api.Domain]) *cobra.Command {
 	return cmd
 }
 
-// unproved says what was looked for and what was found; nil where that proves the domain.
+// unproved describes the expected and the found records; nil if the domain is verified.
 func unproved(d *api.Domain) error {
 	if d.Look == nil || d.Record == nil || d.Look.Outcome == "found" {
 		return nil
@@ -64,7 +64,7 @@ func unproved(d *api.Domain) error {
 		d.Name, d.Look.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
 }
 
-// answersOf tells what each resolver said.
+// answersOf lists the answer of each resolver.
 func answersOf(look *api.DomainLook) []string {
 	var all []string
 	for _, resolver := range look.Resolvers {

@@ -25,7 +25,7 @@ func (d *duration) Set(given string) error {
 	return err
 }
 
-// String implements pflag.Value. Nothing is "0", by which pflag knows that there is no default to tell of.
+// String implements pflag.Value. The zero value is "0", so that pflag shows no default.
 func (d *duration) String() string {
 	if *d == 0 {
 		return "0"
@@ -36,7 +36,7 @@ func (d *duration) String() string {
 // Type implements pflag.Value.
 func (d *duration) Type() string { return "duration" }
 
-// moment is the value of a flag that takes a time to come: how far away it is, or the last day.
+// moment is the value of a flag for a future time: a duration from now, or the last day.
 type moment struct {
 	time.Time
 	given string

@@ -97,7 +97,7 @@ func rest(ctx context.Context) {
 	}
 }
 
-// names finds what people call those whom events name by id.
+// names looks up the display names for the ids in events.
 type names struct {
 	*client
 	known map[string]string // by path
@@ -111,7 +111,7 @@ func pathOfUser(e *api.Event) string {
 	return pathOfOrganization(e) + "/users/" + url.PathEscape(e.User.ID)
 }
 
-// learn takes names from events that have them: soon after, somebody may be deleted.
+// learn caches names from events that have them, because the user may be deleted soon after.
 func (n names) learn(events []api.Event) {
 	for i := range events {
 		if e := &events[i]; e.User != nil && e.User.UserName != "" {
@@ -120,7 +120,7 @@ func (n names) learn(events []api.Event) {
 	}
 }
 
-// of returns a field of what is at a path, or other where that cannot be read.
+// of returns a field of the resource at a path, or other if it cannot be read.
 func (n names) of(ctx context.Context, path, field, other string) string {
 	if n.known[path] == "" {
 		var found map[string]any
@@ -131,7 +131,7 @@ func (n names) of(ctx context.Context, path, field, other string) string {
 	return n.known[path]
 }
 
-// line tells an event to people.
+// line formats an event for people.
 func (n names) line(ctx context.Context, e *api.Event, region bool) string {
 	var about []string
 	add := func(what string) {
@@ -188,7 +188,7 @@ func newWebhookCommand() *cobra.Command {
 	return cmd
 }
 
-// answered says what came back from a receiver.
+// answered describes a receiver's response.
 func answered(try *api.Delivery) string {
 	if try.Status == 0 {
 		return cmp.Or(try.Problem, "no answer")

@@ -26,12 +26,12 @@ func newExplainCommand() *cobra.Command {
 	return cmd
 }
 
-// showAccess is a command whose operation is answered with somebody's access.
+// showAccess is a command whose operation returns a user's access.
 func showAccess[In any](t *target, verb string, o api.Operation[In, api.UserAccess], short string) *cobra.Command {
 	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error { return t.showAccess(cmd, o.Row, args, in) })
 }
 
-// showAccess has an operation run that is answered with somebody's access, and shows that with its reasons.
+// showAccess runs an operation that returns a user's access, and prints it with the reasons.
 func (t *target) showAccess(cmd *cobra.Command, o api.Row, args []string, in any) error {
 	var access api.UserAccess
 	if err := t.send(cmd, o, args, in, &access); err != nil {

@@ -49,13 +49,13 @@ const (
 	asSheet = "has the rows of the log for a spreadsheet"
 )
 
-// inRows are the operations that show what a list leaves out of its rows, by the id of the list.
+// inRows are the operations that return the details that a list omits, by the id of the list.
 var inRows = map[string]api.Row{
 	api.Do.ListUsers.ID: api.Do.GetUserAccess.Row, api.Do.ListTeams.ID: api.Do.ListTeamMembers.Row,
 	api.Do.ListLosses.ID: api.Do.GetLoss.Row, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Row,
 }
 
-// fileOf names the file for what an operation shows of an organization, as the API's path does; "": there is none.
+// fileOf returns the export's file name for an operation, derived from its API path; "" if it has no file.
 func fileOf(o api.Row) string {
 	below, owned := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	if !owned || o.Method != http.MethodGet || strings.Contains(below, ":") || noFile[o.ID] != "" {
@@ -103,7 +103,7 @@ type export struct {
 	to    *folder
 	index exportIndex
 	notes io.Writer
-	told  time.Time // when notes got the last one
+	told  time.Time // when the last note was written
 
 	places
 }
@@ -121,7 +121,7 @@ type exportedFile struct {
 	Rows     *int   `json:"rows,omitempty"` // nil: it has no list
 }
 
-// summary says in a line where it all is, and how many of each.
+// summary returns one line with the location of the export and the counts.
 func (i *exportIndex) summary(dir string) string {
 	var counts []string
 	for _, file := range i.Files {
@@ -132,7 +132,7 @@ func (i *exportIndex) summary(dir string) string {
 	return fmt.Sprintf("%s is in %s: %s", i.Organization, dir, strings.Join(counts, ", "))
 }
 
-// origin says of which region data is, and of when.
+// origin is the region that data comes from, and the time.
 type origin struct {
 	Region string    `json:"region"`
 	URL    string    `json:"region_url"`
@@ -184,13 +184,13 @@ func (e *export) run(ctx context.Context) (err error) {
 	return e.write("index.json", e.index)
 }
 
-// pathOf is where an operation is about an organization, and something in it.
+// pathOf returns an operation's path for an organization and a resource in it.
 func pathOf(organization string, o api.Row, id string) string {
 	_, path, _ := strings.Cut(o.Address(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
 	return path
 }
 
-// one writes what is no list.
+// one writes a response that is not a list.
 func (e *export) one(ctx context.Context, file exportedFile, path string) error {
 	var answer json.RawMessage
 	if err := e.call(ctx, http.MethodGet, path, nil, &answer); err != nil {
@@ -208,7 +208,7 @@ func (e *export) write(name string, value any) error {
 	return printJSON(to, value)
 }
 
-// list writes the rows of a list as they come, each with what the list leaves out.
+// list writes the rows of a list as they arrive, each with the details that the list omits.
 func (e *export) list(ctx context.Context, file exportedFile, o api.Row, all iter.Seq2[[]object, error]) error {
 	to, err := e.to.create(file.Name)
 	if err != nil {
@@ -243,7 +243,7 @@ func (e *export) list(ctx context.Context, file exportedFile, o api.Row, all ite
 	return w.Flush()
 }
 
-// whole adds to a row what its list leaves out.
+// whole adds the details that the list omits to a row.
 func (e *export) whole(ctx context.Context, list api.Row, row object) (object, error) {
 	id := row.text("id")
 	_, more := inRows[list.ID]
@@ -256,7 +256,7 @@ func (e *export) whole(ctx context.Context, list api.Row, row object) (object, e
 			return nil, err
 		}
 		role := row.text("role")
-		more = role != "" && role != "member" || row.text("roles") != "" // why somebody is what everybody is needs no question
+		more = role != "" && role != "member" || row.text("roles") != "" // the default role needs no explanation
 	}
 	if !more {
 		return row, nil
@@ -268,7 +268,7 @@ func (e *export) whole(ctx context.Context, list api.Row, row object) (object, e
 	return row.with(rest)
 }
 
-// rest is what there is to say of a row besides its list: nothing, if it is gone by now. It ends with a list that may have more pages.
+// rest returns the details of a row, or nothing if it was deleted meanwhile. They end with a list that may have more pages.
 func (e *export) rest(ctx context.Context, list api.Row, id, page string) (rest object, err error) {
 	if list.ID == api.Do.ListGroups.ID {
 		return rest.with(e.membersOf(id, page))
@@ -312,7 +312,7 @@ func (e *export) row(ctx context.Context, w *bufio.Writer, list api.Row, row obj
 	return err
 }
 
-// scim has a request of SCIM answered that reads. Its dry run has the answer that the identity provider would get, and needs none of its tokens.
+// scim runs a SCIM read as a dry run, which returns the response that the identity provider would get, and needs no SCIM token.
 func (c *client) scim(ctx context.Context, organization, path string, out any) error {
 	var answer api.ScimRehearsal
 	trial := api.ScimTrial{Method: http.MethodGet, Path: path}
@@ -328,7 +328,7 @@ func (c *client) scim(ctx context.Context, organization, path string, out any) e
 	return json.Unmarshal(answer.Body, out)
 }
 
-// provisioned gives an organization's users or groups page by page as SCIM has them.
+// provisioned yields an organization's users or groups page by page, in SCIM format.
 func provisioned(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]object, error] {
 	return func(yield func([]object, error) bool) {
 		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}} // other files have them

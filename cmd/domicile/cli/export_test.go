@@ -67,7 +67,7 @@ func (s *shell) in(ctx context.Context, address string, args ...string) error {
 	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.file))
 }
 
-// behind serves the region at another address. What meet answers does not reach it.
+// behind serves the region at another address. Requests that meet answers do not reach the region.
 func (s *shell) behind(meet func(http.ResponseWriter, *http.Request) (answered bool)) string {
 	region, err := url.Parse(s.url)
 	if err != nil {
@@ -244,7 +244,7 @@ func holdsSecret(t reflect.Type) bool {
 	return t == reflect.TypeFor[api.Secret]()
 }
 
-// What is there already is refused before the region is asked, and stays as it is.
+// An existing file is refused before the region is asked, and stays as it is.
 func TestExport_refusesWhatIsThere(t *testing.T) {
 	s := newShell(t)
 	file := writeFile(t, "file.json", "mine")

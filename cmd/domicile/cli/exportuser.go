@@ -56,7 +56,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// heldAbout is all that a region holds about a person. Of somebody who was deleted, some is gone.
+// heldAbout is all the data that a region holds about a person. For a deleted person, some of it is gone.
 type heldAbout struct {
 	origin
 	User        api.UserWithGroups  `json:"user"`
@@ -146,8 +146,8 @@ func (c *client) heldAbout(ctx context.Context, organization, id string) (*heldA
 	return held, nil
 }
 
-// rowsAbout gets the rows of a log that are about somebody, the newest first: by the id, and by names and addresses where a row has no id. The
-// region also finds people who are called alike, whose rows are left out.
+// rowsAbout gets the log rows about a person, newest first: by id, and by name and address for rows without an id. The region's search also
+// matches similar names; those rows are left out.
 func rowsAbout[T any](
 	ctx context.Context, c *client, path, member string, user *api.UserWithGroups, about func(*T) (id string, at time.Time, theirs bool),
 ) ([]T, error) {

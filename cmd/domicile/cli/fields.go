@@ -15,19 +15,19 @@ import (
 	"domicile/internal/api"
 )
 
-// labelOf returns what people call a field.
+// labelOf returns the label of a field.
 func labelOf(f *api.Field) string {
 	name := f.Path[strings.LastIndex(f.Path, ".")+1:]
 	return cmp.Or(f.Tag.Get("label"), strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " "))
 }
 
-// always opens every object: each of its fields is a thing of its own.
+// always expands every object into its fields.
 func always(reflect.StructField) bool { return true }
 
-// unlabelled opens an object that has no name for people, who see another as one thing.
+// unlabelled expands an object that has no label. An object with a label is shown as one value.
 func unlabelled(f reflect.StructField) bool { return f.Tag.Get("label") == "" }
 
-// choices are the flags of what can be chosen about something, as the tags of its API type have them.
+// choices are the flags for the fields of an API type, as its tags define them.
 type choices []choice
 
 type choice struct {
@@ -36,7 +36,7 @@ type choice struct {
 	read func(*cobra.Command) (any, error)
 }
 
-// fieldsOf gives a command a flag for each field of what is sent that has one.
+// fieldsOf adds a flag to a command for each field of the request that declares one.
 func fieldsOf(cmd *cobra.Command, sent reflect.Type) choices {
 	if change, ok := reflect.Zero(sent).Interface().(patch); ok {
 		sent = reflect.TypeOf(change.Whole())
@@ -50,10 +50,10 @@ func fieldsOf(cmd *cobra.Command, sent reflect.Type) choices {
 	return all
 }
 
-// repeated goes with the usage of a list.
+// repeated is added to the usage text of a list flag.
 const repeated = "; may be repeated, and replaces those that are there"
 
-// addFlag adds a flag for a field, and returns how its value is had.
+// addFlag adds a flag for a field, and returns a getter for its value.
 func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cobra.Command) (any, error) {
 	flags := cmd.Flags()
 	plain := func(at any) func(*cobra.Command) (any, error) {
@@ -122,7 +122,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 // patch is an api.Patch of any type.
 type patch interface{ Whole() any }
 
-// request returns what was said as an operation wants it: a query, a body, or nothing.
+// request returns the given flags in the form that the operation takes: a query, a body, or nothing.
 func (c choices) request(cmd *cobra.Command, o api.Row) (any, error) {
 	switch _, change := reflect.Zero(o.In).Interface().(patch); {
 	case o.In == reflect.TypeFor[api.None]():
@@ -142,13 +142,13 @@ func (c choices) request(cmd *cobra.Command, o api.Row) (any, error) {
 	return c.body(cmd)
 }
 
-// body returns what was said as the members of a request; what was not said is not in it.
+// body returns the given flags as the members of a request. Flags that were not set are left out.
 func (c choices) body(cmd *cobra.Command) (map[string]any, error) {
 	body := make(map[string]any)
 	return body, c.onto(cmd, body)
 }
 
-// onto writes what was said over the members of a request.
+// onto overrides the members of a request with the given flags.
 func (c choices) onto(cmd *cobra.Command, body map[string]any) error {
 	for _, choice := range c {
 		if !cmd.Flags().Changed(choice.flag) {
@@ -172,7 +172,7 @@ func (c choices) onto(cmd *cobra.Command, body map[string]any) error {
 	return nil
 }
 
-// query returns what was said as the parameters of a request.
+// query returns the given flags as query parameters.
 func (c choices) query(cmd *cobra.Command) (url.Values, error) {
 	query := make(url.Values)
 	said, err := c.body(cmd)
@@ -184,7 +184,7 @@ func (c choices) query(cmd *cobra.Command) (url.Values, error) {
 	return query, err
 }
 
-// required refuses a command line without the flags of members that a request must have.
+// required refuses a command line that lacks the flag of a required member.
 func (c choices) required(cmd *cobra.Command) error {
 	var names []string
 	missing := false

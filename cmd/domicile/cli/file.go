@@ -13,8 +13,8 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOut has write fill the file that a flag names, "-" for standard output. It returns where the command speaks: on standard
-// error, if standard output has the file.
+// writeOut calls write with the file that a flag names, "-" for standard output. It returns the writer for the command's messages:
+// standard error, if the file goes to standard output.
 func writeOut(cmd *cobra.Command, path string, write func(io.Writer) error) (notes io.Writer, err error) {
 	if path == "-" || isStream(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -36,9 +36,9 @@ func isStream(path string, stream any) bool {
 	return err == nil && os.SameFile(named, open)
 }
 
-// WriteFile has write fill a file that only its owner reads. It is written beside the path and renamed: under its name there is only
-// ever a whole file, and an older one stays if write fails. What is there and no ordinary file, such as a pipe or a device, is never
-// replaced: it gets what write writes. A link stays, and leads to the new file.
+// WriteFile calls write to fill a file that only its owner can read. It writes a temporary file and renames it, so the path always has
+// a complete file, and an older one stays if write fails. A pipe, a device or another special file is written to, never replaced. A
+// symbolic link stays, and points to the new file.
 func WriteFile(ctx context.Context, path string, write func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	switch {
@@ -69,7 +69,7 @@ func WriteFile(ctx context.Context, path string, write func(io.Writer) error) er
 	return nil
 }
 
-// WriteBytes is WriteFile for what is in memory.
+// WriteBytes is WriteFile for data in memory.
 func WriteBytes(ctx context.Context, path string, content []byte) error {
 	return WriteFile(ctx, path, func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -77,7 +77,7 @@ func WriteBytes(ctx context.Context, path string, content []byte) error {
 	})
 }
 
-// writeInto writes to what is there. A pipe opens once somebody reads it; an interrupt ends that wait.
+// writeInto writes to an existing special file. Opening a pipe blocks until it has a reader; an interrupt ends that wait.
 func writeInto(ctx context.Context, path string, write func(io.Writer) error) error {
 	type opened struct {
 		file *os.File
@@ -99,7 +99,7 @@ func writeInto(ctx context.Context, path string, write func(io.Writer) error) er
 	}
 }
 
-// folder is a new directory whose files appear together, once all of them are whole.
+// folder is a new directory whose files appear together, once all of them are complete.
 type folder struct {
 	path  string
 	files []folderFile
@@ -110,7 +110,7 @@ type folderFile struct {
 	path string
 }
 
-// writeFolder has write fill a directory that is new or empty. If that fails, nothing is left in it.
+// writeFolder calls write to fill a new or empty directory. If that fails, the directory is left empty.
 func writeFolder(path string, write func(*folder) error) (err error) {
 	made := os.Mkdir(path, 0o700)
 	if made != nil && !errors.Is(made, os.ErrExist) {

@@ -111,7 +111,7 @@ func TestField_typed05_noOrdinaryFile(t *testing.T) {
 	_, _ = os.OpenFile(pipe, os.O_RDONLY|unix.O_NONBLOCK, 0) // lets the waiting one go
 }
 
-// TestField_typed05_escaped: what others typed does nothing to the terminal.
+// TestField_typed05_escaped: untrusted text cannot control the terminal.
 func TestField_typed05_escaped(t *testing.T) {
 	for text, want := range map[string]string{
 		"\x1b[8mhidden": `\x1b[8mhidden`, "Ann\rRoot": `Ann\rRoot`, "a\tb\nc": `a\tb\nc`, "abc\u202etxt.exe": `abc\u202etxt.exe`,

@@ -12,15 +12,15 @@ import (
 	"domicile/internal/text"
 )
 
-// called is what usage texts call what a path names.
+// called has the names of path parameters in usage texts.
 func called(kind string) string {
 	return cmp.Or(map[string]string{
 		"application": "CLIENT-ID", "id": "NODE", "name": "DOMAIN", "role": "ROLE", "team": "TEAM", "urn": "URN", "user": calledSo,
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// find finds out where an operation is: args are what people call the things that its path names. Where an organization and the region have the
-// same, an organization that is left out means the region.
+// find resolves the path of an operation; args are the names or ids of its path parameters. If the operation exists for both organizations and
+// the region, omitting the organization selects the region.
 func (t *target) find(cmd *cobra.Command, o api.Row, args []string) (c *client, path string, err error) {
 	below, owned := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	below = strings.TrimPrefix(below, api.Base)
@@ -49,7 +49,7 @@ func (t *target) find(cmd *cobra.Command, o api.Row, args []string) (c *client, 
 	return c, path, err
 }
 
-// id finds out the id of what a person calls something in a list: teams and users have names.
+// id resolves a name to an id by searching a list: teams and users have names.
 func (c *client) id(ctx context.Context, o api.Row, organization, list, kind, name string) (string, error) {
 	name, _ = text.Name(name)
 	switch {
@@ -67,7 +67,7 @@ func (c *client) id(ctx context.Context, o api.Row, organization, list, kind, na
 	return name, nil
 }
 
-// send has an operation run: in is a body, or a query, and the answer is read into out, where there is one.
+// send runs an operation: in is a body or a query, and the response is decoded into out, if there is one.
 func (t *target) send(cmd *cobra.Command, o api.Row, args []string, in, out any) error {
 	c, path, err := t.find(cmd, o, args)
 	if err != nil {
@@ -79,7 +79,7 @@ func (t *target) send(cmd *cobra.Command, o api.Row, args []string, in, out any)
 	return c.call(cmd.Context(), o.Method, path, in, out)
 }
 
-// call is send for an operation whose answer is wanted as it is.
+// call is send for an operation whose response is returned unchanged.
 func call[In, Out any](t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any) (out Out, err error) {
 	err = t.send(cmd, o.Row, args, in, &out)
 	return out, err

@@ -104,7 +104,7 @@ func (f *importFlags) complete(files int) (err error) {
 // maxImportFile bounds a file, in bytes. A realm of 100,000 users has about 150 MiB.
 const maxImportFile = 1 << 30
 
-// importFiles reads files, and of a directory those that end in .json or .csv.
+// importFiles reads files. From a directory it reads those that end in .json or .csv.
 func importFiles(paths []string, stdin io.Reader) (files []importfile.File, err error) {
 	for _, path := range paths {
 		within := []string{path}

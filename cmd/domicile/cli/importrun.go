@@ -16,7 +16,7 @@ import (
 	"domicile/internal/importfile"
 )
 
-// importReport is what became of an import.
+// importReport is the result of an import.
 type importReport struct {
 	DryRun   bool                      `json:"dry_run"`
 	Counts   map[string]map[string]int `json:"counts"` // by kind and outcome
@@ -52,7 +52,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.print(t), cmp.Or(broken, r.incomplete()))
 }
 
-// send sends a part. A request that the API refuses whole is the refusal of the one row that it is about.
+// send sends a part. If the API refuses the whole request, that counts as the refusal of the one row that it is about.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
@@ -63,7 +63,7 @@ func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error
 	return out, err
 }
 
-// organization sends what one brings. Its endpoint comes last, so that the identity provider never finds it half filled.
+// organization sends an organization's data. Its SCIM endpoint comes last, so that the identity provider never sees a partial import.
 func (r *importRun) organization(o *importfile.Organization) error {
 	alone := api.ImportPart{Organization: o.ImportOrganization}
 	out, err := r.send(alone)
@@ -98,7 +98,8 @@ func (r *importRun) organization(o *importfile.Organization) error {
 	return err
 }
 
-// connection sends one by itself, because its provider is asked. If it does not come, neither do the accounts at it.
+// connection sends a connection in its own request, because the region contacts its provider. If it is refused, its linked accounts are
+// not imported either.
 func (r *importRun) connection(o *importfile.Organization, c *importfile.Connection) error {
 	out, err := r.send(api.ImportPart{Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection}})
 	if err != nil {
@@ -137,7 +138,7 @@ func (r *importRun) rows(part *importfile.Part) error {
 	return nil
 }
 
-// count notes what became of a row. One that is in several parts counts once.
+// count records the outcome of a row. A row that is in several parts counts once.
 func (r *importRun) count(kind string, row *importfile.Source, outcome api.ImportOutcome) {
 	for _, note := range outcome.Notes {
 		r.find(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, Why: note})
@@ -204,7 +205,7 @@ func (r *importRun) print(t *target) error {
 	return err
 }
 
-// findingsTable has the refused rows first. Of many rows with one cause it shows the first.
+// findingsTable lists the refused rows first. If many rows have the same cause, it shows only the first.
 func (r *importReport) findingsTable() table {
 	shown := table{headers: []string{"WHERE", "WHAT", "OUTCOME", "WHY"}}
 	for _, kind := range []struct {

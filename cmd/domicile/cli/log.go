@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// logOf is list for a log, of which few want all, and some a file.
+// logOf is list for a log: it limits the number of rows by default, and can write CSV.
 func logOf[In, Out, T any](n noun[T], o api.Operation[In, Out], short string) *cobra.Command {
 	var limit *int
 	var csv *bool
@@ -32,7 +32,7 @@ func logOf[In, Out, T any](n noun[T], o api.Operation[In, Out], short string) *c
 	return cmd
 }
 
-// save writes those that a query asks for as CSV.
+// save writes the rows that match a query as CSV.
 func (t *target) save(cmd *cobra.Command, o api.Row, args []string, query url.Values) error {
 	c, path, err := t.find(cmd, o, args)
 	if err != nil {

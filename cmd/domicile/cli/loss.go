@@ -101,7 +101,7 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// momentOf reads when a period begins, or its last moment: a day, or a time as tables show it.
+// momentOf parses the start of a period, or its last moment: a day, or a time as tables show it.
 func momentOf(flag, typed string, read func(string) (string, error)) (*time.Time, error) {
 	given, err := read(typed)
 	if err != nil {

@@ -85,7 +85,7 @@ func TestField_typed04_takeOver(t *testing.T) {
 	}
 }
 
-// What people edit in an exported file is the name: it does not lose to the id beside it.
+// In an exported file people edit the name, so the id beside it must not win.
 func TestField_typed03_editedFile(t *testing.T) {
 	s := newGroups(t, "Interns", "Admins")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")

@@ -33,7 +33,7 @@ func newMappingGetCommand(t *target) *cobra.Command {
 	}
 }
 
-// rulesInForce shows the rules of the mode in force; those of the other one are in the file that export writes.
+// rulesInForce shows the rules of the active mode. Those of the other mode are in the file that export writes.
 func rulesInForce(a *api.Access) [][]string {
 	mode := a.Mode
 	if a.Waiting {
@@ -59,7 +59,7 @@ func rulesInForce(a *api.Access) [][]string {
 	return append(rows, []string{"everybody is", byDefault}, []string{"owner by group", yesOrNo(a.OwnerByGroup)})
 }
 
-// groupOfRule names the group of a rule, and says where it is gone.
+// groupOfRule names the group of a rule, and marks it if it was deleted.
 func groupOfRule(name string, is api.GroupState) string {
 	switch name = cmp.Or(name, "a group that was deleted long ago"); {
 	case is.Now != "":
@@ -140,7 +140,7 @@ func newMappingApplyCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// consent is what a person says beforehand about a change of rules.
+// consent holds the confirmations that a person gives in advance for a change of rules.
 type consent struct {
 	yes     bool
 	confirm string
@@ -216,7 +216,7 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// preview asks what rules would change: the first people, and all counts. To convert people, it first has to hear who they are.
+// preview asks what rules would change: the first people, and all counts. To convert people, it first has to ask who they are.
 func (t *target) preview(cmd *cobra.Command, organization string, rules map[string]any, convert bool) (api.AccessPreview, error) {
 	preview, err := call(t, cmd, api.Do.PreviewAccess, []string{organization}, rules)
 	if err != nil || !convert || len(preview.Collisions) == 0 {
@@ -230,8 +230,8 @@ func (t *target) preview(cmd *cobra.Command, organization string, rules map[stri
 	return t.preview(cmd, organization, rules, false)
 }
 
-// apply shows what rules would change, asks whether that is meant, and puts them in force. Where they would change something else by then, it
-// shows that and asks again.
+// apply shows what rules would change, asks for confirmation, and applies them. If the effect has changed by then, it shows the new preview
+// and asks again.
 func (t *target) apply(cmd *cobra.Command, organization string, rules any, how *consent) error {
 	text, err := json.Marshal(rules)
 	if err != nil {
@@ -270,7 +270,7 @@ func (t *target) apply(cmd *cobra.Command, organization string, rules any, how *
 	}
 }
 
-// agree shows a preview and asks whether it is meant.
+// agree shows a preview and asks for confirmation.
 func agree(cmd *cobra.Command, preview *api.AccessPreview) error {
 	if err := new(Output).print(cmd.ErrOrStderr(), preview, previewed(preview)); err != nil {
 		return err
@@ -281,7 +281,7 @@ func agree(cmd *cobra.Command, preview *api.AccessPreview) error {
 	return ask(cmd, "Put these rules in force?")
 }
 
-// previewed shows a preview: what to know first, then teams, roles and the first people.
+// previewed shows a preview: important notes, then teams, roles and the first people.
 func previewed(p *api.AccessPreview) table {
 	t := table{rows: [][]string{{"people", fmt.Sprintf("%d of %d gain something, %d lose something", p.Gain, p.People, p.Lose)}}}
 	for _, warning := range p.Warnings {
@@ -294,7 +294,7 @@ func previewed(p *api.AccessPreview) table {
 		}
 		t.rows = append(t.rows, []string{"by hand", person.UserName + what})
 	}
-	const most = 50 // rows about teams, so that the beginning stays in sight
+	const most = 50 // rows about teams, so that the top does not scroll away
 	teams := slices.Clone(p.Teams)
 	slices.SortStableFunc(teams, func(a, b api.TeamChange) int { return cmp.Compare(b.Gain+b.Lose, a.Gain+a.Lose) })
 	for _, team := range teams[:min(len(teams), most)] {

@@ -35,7 +35,7 @@ func (s *shell) makeGroup(organization, name string) {
 	}})
 }
 
-// Rules come from files as editors save them. What cannot be meant is said of the file or of the name in it, before anything changes.
+// Rules come from files as editors save them. Errors name the file or the name in it, before anything changes.
 func TestMapping_files(t *testing.T) {
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
 	s := newGroups(t, `Küche & "Bar"`)
@@ -76,7 +76,7 @@ func TestMapping_files(t *testing.T) {
 	}
 }
 
-// Who is asked about a preview that is out of date by the time of the answer sees the present one and is asked again.
+// If the preview is out of date when the user confirms, they see the current one and are asked again.
 func TestMapping_outdated(t *testing.T) {
 	s := newGroups(t, "Sales")
 	person, shell := newTerminal(t)
@@ -108,7 +108,7 @@ func TestMapping_outdated(t *testing.T) {
 	}
 }
 
-// Who is not asked sees the present one beside the refusal.
+// Without a confirmation, the current preview is shown with the refusal.
 func TestMapping_outdatedUnasked(t *testing.T) {
 	s := newGroups(t, "Sales")
 	region, err := url.Parse(s.url)
@@ -179,7 +179,7 @@ func TestTeam_names(t *testing.T) {
 	s.fails(1, "there is no team", "team", "members", "acme", "")
 }
 
-// Who asks about one team or role hears why somebody has it, or what is missing.
+// For one team or role, the output says why the person has it, or what is missing.
 func TestExplain_one(t *testing.T) {
 	s := newGroups(t, "IT", "Sales")
 	s.provision("acme", "ada", "ada@acme.example")

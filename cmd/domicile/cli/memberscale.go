@@ -39,7 +39,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 			if s.region, err = t.client(); err != nil {
 				return err
 			}
-			// A connection that is kept could lead to a node that has just been removed.
+			// A reused connection could lead to a node that has just been removed.
 			s.region.http.Transport = &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{ServerName: serverName}}
 			if s.set, err = openStatefulSet(args[0], account); err != nil {
 				return err
@@ -68,7 +68,7 @@ type scaling struct {
 
 var errOtherSize = errors.New("a stopped region cannot change its size")
 
-// run tries until it is done: elections, new rights and the deletion of volumes all take a moment.
+// run retries until it succeeds: elections, new permissions and the deletion of volumes all take a moment.
 func (s *scaling) run(ctx context.Context) error {
 	var last error
 	for {
@@ -119,8 +119,8 @@ func (s *scaling) try(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// keepLeader sees to a leader that stays. One that is removed hands over to anybody, perhaps to the next to go, and that second
-// election would fail the requests at the node that is removed already.
+// keepLeader moves leadership to a node that stays. A removed leader hands over to any node, perhaps the next one to be removed, and
+// that second election would fail the requests at the node that is already removed.
 func (s *scaling) keepLeader(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
@@ -146,7 +146,8 @@ func (s *scaling) leaving() (nodes []string) {
 	return nodes
 }
 
-// remove goes by ordinals alone, never by who is silent. It goes on after a refusal, which the removal of a dead node may lift.
+// remove selects nodes by ordinal only, never because they are silent. It continues after a refusal, which the removal of a dead node
+// may resolve.
 func (s *scaling) remove(ctx context.Context, members []api.Member) (refused error) {
 	for _, node := range s.leaving() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
@@ -161,7 +162,7 @@ func (s *scaling) remove(ctx context.Context, members []api.Member) (refused err
 	return refused
 }
 
-// allow deletes the volume first: only as long as the name is listed as removed does anybody know that the volume is of no use.
+// allow deletes the volume first: the list of removed names is the only record that the volume is stale.
 func (s *scaling) allow(ctx context.Context, from int, removed []api.RemovedMember) error {
 	for ordinal := from; ordinal < s.to; ordinal++ {
 		node := s.set.node(ordinal)

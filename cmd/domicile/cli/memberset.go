@@ -18,7 +18,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// statefulSet is the little that member scale asks of Kubernetes, from inside a pod.
+// statefulSet is the small Kubernetes client that member scale uses from inside a pod.
 type statefulSet struct {
 	kubernetes      *client
 	namespace, name string
@@ -62,8 +62,8 @@ func (s *statefulSet) replicas(ctx context.Context) (int, error) {
 	return set.Spec.Replicas, err
 }
 
-// sizeNote says how many nodes a region has while none runs that could be asked. It is on the first volume's claim, so that it
-// lasts as long as the data.
+// sizeNote records the number of nodes for the time when none is running. It is on the first volume's claim, so that it lasts as long
+// as the data.
 type sizeNote struct {
 	Metadata struct {
 		Annotations struct {
@@ -114,7 +114,7 @@ func (s *statefulSet) call(ctx context.Context, method, path string, patch, out 
 		return false, nil
 	case resp.StatusCode >= http.StatusMultipleChoices:
 		var refusal struct{ Message string }
-		_ = answer.Decode(&refusal) // or the status alone says it
+		_ = answer.Decode(&refusal) // otherwise the status is enough
 		return false, fmt.Errorf("%s %s: Kubernetes answered %s: %s", method, path, resp.Status, visible(refusal.Message))
 	}
 	if err := answer.Decode(out); err != nil {

@@ -150,7 +150,7 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	return source, lasting(err)
 }
 
-// lasting makes a mirror.Refusal of an answer that the region would give again.
+// lasting turns a permanent error of the region into a mirror.Refusal.
 func lasting(err error) error {
 	if status := statusOf(err); status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
 		return mirror.Refusal{Err: err}
@@ -167,7 +167,7 @@ func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCl
 func (f eventFeed) Events(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
-	if status := statusOf(err); status == http.StatusGone || status == http.StatusBadRequest { // or the position is none
+	if status := statusOf(err); status == http.StatusGone || status == http.StatusBadRequest { // or the position is invalid
 		return page, mirror.ErrMissed
 	}
 	return page, err

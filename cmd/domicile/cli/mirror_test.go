@@ -124,7 +124,7 @@ func mirrorAttributes(s *saas) {
 	s.has(attributes+" GROUP BY 1", "{}")
 }
 
-// What the application has built on the tables survives a new snapshot, and does not stop the mirror.
+// The application's own objects on the tables survive a new snapshot, and do not stop the mirror.
 func mirrorForeignKeys(s *saas) {
 	s.hire("ada", "alan", "grace", "linus", "rosa")
 	s.refer("alan", "42")

@@ -14,7 +14,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-// newMoveCommand has the steps of a move, for owners, and for clusters that no one machine reaches.
+// newMoveCommand has the single steps of a move: for owners, and for when no machine reaches both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	return group("move", "The steps of an organization's move to another cluster; org move takes them all", t,
@@ -52,7 +52,7 @@ func moveStepWith[In any](t *target, verb string, o api.Operation[In, api.MoveSt
 	return cmd
 }
 
-// readCarried reads a small file of JSON that somebody brought from another cluster.
+// readCarried reads a small JSON file that another cluster produced.
 func readCarried[T any](cmd *cobra.Command, file string) (*T, error) {
 	text, err := textfile.ReadOr(file, cmd.InOrStdin())
 	if err != nil {

@@ -11,18 +11,18 @@ import (
 	"domicile/internal/api"
 )
 
-// noun is how commands show one kind of thing. T is what the API shows of one.
+// noun defines how commands display one kind of resource. T is its type in the API.
 type noun[T any] struct {
 	*target
 	columns  string                     // of a list, see listed
-	none     string                     // said where a list is empty
-	computed map[string]func(*T) string // cells of columns that are no member, by header
-	first    string                     // labels of what is told first of one of them
-	more     func(*T) [][]string        // rows about one of them that are no member; nil: none
+	none     string                     // printed for an empty list
+	computed map[string]func(*T) string // computed columns, by header
+	first    string                     // labels of the rows that come first in the detail view
+	more     func(*T) [][]string        // extra rows of the detail view; nil: none
 }
 
-// commandFor makes a command of an operation: its arguments are what the path names, its flags what the tags of the request say, and run gets
-// what was said with them. Without a short text it has the operation's.
+// commandFor creates the command for an operation. Its arguments are the path parameters, and its flags come from the tags of the request
+// type; run gets their values. Without a short text it uses the operation's.
 func commandFor(verb string, o api.Row, short string, run func(cmd *cobra.Command, args []string, in any) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use(verb, o), Short: cmp.Or(short, o.Summary), Args: Arguments(cobra.ExactArgs(strings.Count(o.Path, ":"))),
@@ -52,14 +52,14 @@ func use(verb string, o api.Row) string {
 	return verb
 }
 
-// show is a command that shows one of them, as it is then.
+// show is a command that prints the resulting resource.
 func show[In, Out, T any](n noun[T], verb string, o api.Operation[In, Out], short string, examples ...string) *cobra.Command {
 	cmd := commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error { return n.show(cmd, o.Row, args, in) })
 	cmd.Example = strings.Join(examples, "\n")
 	return cmd
 }
 
-// list is a command that shows all of them, or those that its flags ask for.
+// list is a command that prints all resources, or those that match its flags.
 func list[In, Out, T any](n noun[T], verb string, o api.Operation[In, Out], short string) *cobra.Command {
 	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error {
 		query, _ := in.(url.Values)
@@ -67,7 +67,7 @@ func list[In, Out, T any](n noun[T], verb string, o api.Operation[In, Out], shor
 	})
 }
 
-// say is a command that says what was done, with its last argument for %s.
+// say is a command that prints a confirmation, with its last argument for %s.
 func say[In, Out any](t *target, verb string, o api.Operation[In, Out], short, said string) *cobra.Command {
 	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error {
 		if err := t.send(cmd, o.Row, args, in, nil); err != nil {
@@ -77,7 +77,7 @@ func say[In, Out any](t *target, verb string, o api.Operation[In, Out], short, s
 	})
 }
 
-// show has an operation run that is answered with one of them, and shows that.
+// show runs an operation that returns one resource, and prints it.
 func (n *noun[T]) show(cmd *cobra.Command, o api.Row, args []string, in any) error {
 	one := new(T)
 	if err := n.send(cmd, o, args, in, one); err != nil {
@@ -86,7 +86,7 @@ func (n *noun[T]) show(cmd *cobra.Command, o api.Row, args []string, in any) err
 	return n.print(cmd, one)
 }
 
-// print shows one of them.
+// print prints one resource.
 func (n *noun[T]) print(cmd *cobra.Command, one *T) error {
 	t := detailed(one)
 	if n.more != nil {
@@ -96,7 +96,7 @@ func (n *noun[T]) print(cmd *cobra.Command, one *T) error {
 	return n.target.print(cmd.OutOrStdout(), one, t)
 }
 
-// list shows those that a query asks for, or the first limit of them; 0 is all.
+// list prints the resources that match a query, at most limit of them; 0 is all.
 func (n *noun[T]) list(cmd *cobra.Command, o api.Row, args []string, query url.Values, limit int) error {
 	c, path, err := n.find(cmd, o, args)
 	if err != nil {
@@ -109,7 +109,7 @@ func (n *noun[T]) list(cmd *cobra.Command, o api.Row, args []string, query url.V
 	return n.target.print(cmd.OutOrStdout(), all, listed(all, n.columns, n.computed, n.none))
 }
 
-// listIn names the member of an answer that has its rows: the first list.
+// listIn returns the member of a response that has the rows: the first list.
 func listIn(answer reflect.Type) string {
 	for _, field := range api.FieldsOf(answer, nil) {
 		if field.Type.Kind() == reflect.Slice {

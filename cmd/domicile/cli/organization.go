@@ -76,7 +76,7 @@ func newOrgUpdateCommand(n noun[api.Organization]) *cobra.Command {
 	return cmd
 }
 
-// confirmSuspension says how many people a suspension concerns, and asks.
+// confirmSuspension shows how many people a suspension affects, and asks for confirmation.
 func confirmSuspension(cmd *cobra.Command, n noun[api.Organization], name string) error {
 	preview, err := call(n.target, cmd, api.Do.PreviewSignIn, []string{name}, map[string]any{"suspended": true})
 	if err != nil {

@@ -26,7 +26,7 @@ func (e usageError) Unwrap() error { return e.error }
 
 func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// exitCode is the exit status for the error of a command: 0 for none, 2 for an invalid command line, else 1.
+// ExitCode is the exit status for the error of a command: 0 for none, 2 for an invalid command line, else 1.
 func ExitCode(err error) int {
 	if err == nil {
 		return 0
@@ -37,8 +37,7 @@ func ExitCode(err error) int {
 	return 1
 }
 
-// arguments makes cobra's complaints about arguments and about required flags usage errors. Every command has its Args
-// from here.
+// Arguments turns cobra's errors about arguments and required flags into usage errors. Every command gets its Args from here.
 func Arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		err := check(cmd, args)
@@ -52,7 +51,7 @@ func Arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// parent makes a command that only has commands below it.
+// Parent creates a command that only has subcommands.
 func Parent(use, short string, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short,
@@ -79,10 +78,10 @@ func group(use, short string, t *target, children ...*cobra.Command) *cobra.Comm
 type table struct {
 	headers []string
 	rows    [][]string
-	none    string // said in place of a table without rows
+	none    string // printed instead of an empty table
 }
 
-// Output is how a command answers: for people, which is the zero value, or as JSON. Every command has the flag for it.
+// Output is a command's output format: text for people (the zero value), or JSON. Every command has the flag for it.
 type Output string
 
 const asJSON Output = "json"
@@ -92,7 +91,7 @@ func (o *Output) Flag(cmd *cobra.Command) {
 	cmd.PersistentFlags().VarP(o, "output", "o", "table or json")
 }
 
-// IsJSON reports whether a program reads the answer.
+// IsJSON reports whether the output is JSON.
 func (o *Output) IsJSON() bool { return *o == asJSON }
 
 // Set implements pflag.Value.
@@ -114,8 +113,8 @@ func (o *Output) String() string { return cmp.Or(string(*o), "table") }
 // Type implements pflag.Value.
 func (o *Output) Type() string { return "string" }
 
-// visible shows a text of somebody else's in one line: what would steer the terminal, end the line or turn the reading direction is
-// escaped. Joiners stay: some languages, and pictures of families, need them.
+// visible makes untrusted text safe to print on one line: it escapes characters that control the terminal, end the line or change the
+// text direction. Joiners stay, because some languages and emoji need them.
 func visible(text string) string {
 	if !strings.ContainsFunc(text, steers) && utf8.ValidString(text) {
 		return text
@@ -134,13 +133,13 @@ func visible(text string) string {
 	return shown.String()
 }
 
-// steers reports whether a character does something else than to show itself.
+// steers reports whether a character controls the display instead of being displayed.
 func steers(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	return unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) && r != nonJoiner && r != joiner
 }
 
-// visibleLines is visible for a text of several lines, each of which is ours.
+// visibleLines is visible for a text whose line breaks are trusted.
 func visibleLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
@@ -149,10 +148,10 @@ func visibleLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// Complaint is what a command says of the error that it ends with.
+// Complaint is the message that a command prints for its error.
 func Complaint(err error) string { return visibleLines(err.Error()) }
 
-// print writes an answer as the person asked for it.
+// print writes a response in the chosen format.
 func (o *Output) print(w io.Writer, answer any, t table) error {
 	if o.IsJSON() {
 		return printJSON(w, answer)
@@ -184,7 +183,7 @@ func printJSON(w io.Writer, answer any) error {
 	return err
 }
 
-// unescaped takes back the escapes that keep JSON apart from markup. An escaped backslash is passed over, with what follows it.
+// unescaped undoes the HTML escapes of the JSON encoder. It skips an escaped backslash, and the text after it.
 var unescaped = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
 // legible writes a value as JSON that people can read. Its lines after the first begin with a margin.
@@ -198,12 +197,12 @@ func legible(value any, margin string) ([]byte, error) {
 	return indented.Bytes(), err
 }
 
-// visibleJSON escapes in JSON what visible escapes: programs read the same.
+// visibleJSON escapes the same characters as visible in JSON, without changing its value.
 func visibleJSON(text []byte) []byte {
 	var shown []byte
 	for _, r := range string(text) {
 		switch {
-		case r < ' ' || !steers(r): // the encoder escapes those below a space within texts
+		case r < ' ' || !steers(r): // the encoder escapes control characters in strings
 			shown = utf8.AppendRune(shown, r)
 		case r > 0xffff:
 			high, low := utf16.EncodeRune(r)
@@ -215,7 +214,7 @@ func visibleJSON(text []byte) []byte {
 	return shown
 }
 
-// Done says in one line what became of something.
+// Done prints the result of a command in one line.
 func (o *Output) Done(w io.Writer, format string, args ...any) error {
 	text := fmt.Sprintf(format, args...)
 	if !o.IsJSON() {
@@ -235,13 +234,13 @@ func (o *Output) tell(w io.Writer, text string) error {
 	return err
 }
 
-// day shows a time as people compare them in a list. The Z says that it is UTC.
+// day formats a time for lists. The Z marks it as UTC.
 func day(t time.Time) string { return t.UTC().Format("2006-01-02 15:04Z") }
 
-// second is day for what happens in quick succession.
+// second is day with seconds, for events in quick succession.
 func second(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
-// dayOrNever shows a time that may not have come, or may never come.
+// dayOrNever formats an optional time.
 func dayOrNever(t *time.Time) string {
 	if t == nil {
 		return "never"
@@ -249,7 +248,7 @@ func dayOrNever(t *time.Time) string {
 	return day(*t)
 }
 
-// orDash stands for nothing in a cell.
+// orDash shows a dash for an empty cell.
 func orDash(s string) string {
 	if s == "" {
 		return "-"
@@ -257,7 +256,7 @@ func orDash(s string) string {
 	return s
 }
 
-// yesOrNo shows a truth in a cell.
+// yesOrNo shows a boolean in a cell.
 func yesOrNo(truth bool) string {
 	if truth {
 		return "yes"

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/text"
 )
 
-// scope says among which users a name is looked for.
+// scope selects the users among which a name is looked up.
 type scope uint8
 
 const (
@@ -24,8 +24,8 @@ const (
 	presentOrDeleted
 )
 
-// user resolves what a person calls a user — the id, the user name or an e-mail address — to the id. An id comes before a name
-// that reads like it, and a name or address that several users have is refused.
+// user resolves an id, a user name or an e-mail address to the user's id. An id takes precedence over a name that looks like one. A
+// name or address that several users have is refused.
 func (c *client) user(ctx context.Context, path, name string, among scope) (string, error) {
 	name, _ = text.Name(name)
 	if name == "" {
@@ -54,7 +54,7 @@ func (c *client) user(ctx context.Context, path, name string, among scope) (stri
 	return only(found, name, func(u api.UserWithGroups) (id, label string) { return u.ID, u.UserName })
 }
 
-// isCalled reports whether a name is the user name or an address of theirs.
+// isCalled reports whether a name is the user's user name or one of their addresses.
 func isCalled(u *api.UserWithGroups, name string) bool {
 	same := func(other string) bool { return strings.EqualFold(other, name) }
 	return same(u.UserName) || slices.ContainsFunc(u.Emails, same)
@@ -78,7 +78,7 @@ func isNotFound(err error) bool {
 	return ok && refused.Status == http.StatusNotFound
 }
 
-// there passes over the error about what is not there, or not any more.
+// there ignores a not-found error.
 func there(err error) error {
 	if isNotFound(err) {
 		return nil
@@ -86,7 +86,7 @@ func there(err error) error {
 	return err
 }
 
-// only returns the id of the one thing that a name led to. Of several it gives none, but says which they are.
+// only returns the id of the single match for a name. If there are several, the error lists them.
 func only[T any](found []T, name string, of func(T) (id, label string)) (string, error) {
 	if len(found) == 1 {
 		id, _ := of(found[0])
@@ -100,7 +100,7 @@ func only[T any](found []T, name string, of func(T) (id, label string)) (string,
 	return "", fmt.Errorf("%s could be each of %d; say which by its id: %s", name, len(found), strings.Join(candidates, ", "))
 }
 
-// users finds the ids of those whom people call so.
+// users resolves names to user ids.
 func (t *target) users(cmd *cobra.Command, organization string, names ...string) ([]string, error) {
 	c, path, err := t.organization(cmd, organization)
 	ids := make([]string, len(names))

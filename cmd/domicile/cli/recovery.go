@@ -29,7 +29,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			return err
 		}
 		body, _ := in.(map[string]any)
-		body["backup"] = planned.Backup.Name // a time may mean another one by now
+		body["backup"] = planned.Backup.Name // a time may select another backup by now
 		for total := (api.Recovered{}); ; {
 			did, err := restored(t, cmd, o, args, in)
 			if err != nil {
@@ -59,10 +59,10 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// backupPatience is how long a region may take to read a backup. Until then it asks to come again.
+// backupPatience is how long a region may take to read a backup. Until then it asks the client to retry.
 const backupPatience = 10 * time.Minute
 
-// restored takes one request's part of a recovery, or previews it.
+// restored runs one request of a recovery, or previews it.
 func restored(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any) (did api.Recovered, err error) {
 	c, path, err := t.find(cmd, o.Row, args)
 	if deleted, ok := errors.AsType[noOrganization](err); ok { // the backup knows it
@@ -77,7 +77,7 @@ func restored(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.R
 	return did, err
 }
 
-// agreeTo shows what is planned and asks whether it is meant.
+// agreeTo shows the plan and asks for confirmation.
 func agreeTo(cmd *cobra.Command, t *target, planned *api.Recovered, yes bool) error {
 	switch {
 	case yes:
@@ -100,7 +100,7 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, done string
 	return nil
 }
 
-// incomplete is an error where something that should have come back was refused.
+// incomplete returns an error if a step of the recovery was refused.
 func incomplete(r *api.Recovered) error {
 	refused := 0
 	for _, step := range r.Steps {
@@ -114,7 +114,7 @@ func incomplete(r *api.Recovered) error {
 	return fmt.Errorf("steps that were refused: %d; see above", refused)
 }
 
-// recoveryTable has a row for each step. done is what to say of those that were taken, or would be.
+// recoveryTable has a row for each step. done is the label for steps that were taken, or would be.
 func recoveryTable(r *api.Recovered, done string) table {
 	shown := table{
 		headers: []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME"}, none: "Nothing that comes back: the organization has all that it had.",

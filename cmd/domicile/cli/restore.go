@@ -82,7 +82,7 @@ func restore(ctx context.Context, cfg config.Config, backup string, log io.Write
 	return newBackupReport(backup, info.Size(), summary), nil
 }
 
-// restoreData says what the directory holds and what may be missing, and goes on when that is accepted.
+// restoreData shows what the directory holds and what may be missing, and continues after a confirmation.
 func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	agree := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s holds region %s up to change %d of %s: %d organizations, %d users.\n"+

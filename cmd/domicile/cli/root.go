@@ -48,7 +48,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		"must not go on exits with 75 (its disk hangs or fails) or 78 (its log holds what this release must not apply)."
 	root.SilenceUsage, root.SilenceErrors, root.Version = true, true, version
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		text, _, _ := strings.Cut(err.Error(), ": strconv.") // how Go calls what failed says nothing to people
+		text, _, _ := strings.Cut(err.Error(), ": strconv.") // Go's function names mean nothing to users
 		return usageError{errors.New(text)}
 	})
 	return root

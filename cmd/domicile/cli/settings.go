@@ -33,7 +33,7 @@ func parsePlan(text string) (api.Plan, error) {
 	return p, nil
 }
 
-// plansAndRate shows the plans as parsePlan reads them, and how many SCIM requests are taken.
+// plansAndRate shows the plans in the format of parsePlan, and the SCIM rate limit.
 func plansAndRate(s *api.Settings) [][]string {
 	var plans []string
 	for _, p := range s.Plans {

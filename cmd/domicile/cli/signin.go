@@ -73,7 +73,7 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// endSession ends the session that has the id, or the only one of somebody with the name.
+// endSession ends the session with this id, or the only session of the user with this name.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := call(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if isNotFound(err) {
@@ -102,7 +102,7 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 	return t.Done(cmd.OutOrStdout(), "Session %s has ended.", name)
 }
 
-// sessionsOf lists the sessions of a user, or of an address that is none of a user's: of the root user or of break-glass.
+// sessionsOf lists the sessions of a user, or of the root user's or a break-glass address.
 func (c *client) sessionsOf(ctx context.Context, path, name string) ([]api.PersonSession, error) {
 	query := make(url.Values)
 	id, err := c.user(ctx, path, name, present)

@@ -38,7 +38,7 @@ func newSignInPreviewCommand(t *target) *cobra.Command {
 		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
 }
 
-// whatCameOf tells in a cell what came of a sign-in.
+// whatCameOf formats the outcome of a sign-in.
 func whatCameOf(r *api.SignInRow) string {
 	switch {
 	case r.More > 0:

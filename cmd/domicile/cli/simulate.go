@@ -212,7 +212,7 @@ func brief(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// verdict ends the table for people; JSON has it as a field.
+// verdict is the last line of the table; in JSON it is a field.
 func (f *simulateFlags) verdict(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil
@@ -239,8 +239,7 @@ func (f *simulateFlags) verdict(w io.Writer, r *simulate.Report) error {
 	return f.output.tell(w, "\n"+strings.Join(lines, "\n"))
 }
 
-// progress tells one line for each phase: on a terminal the line grows with the phase, elsewhere it comes when the phase is
-// over.
+// progress prints one line for each phase. On a terminal the line is updated during the phase; elsewhere it is printed at its end.
 type progress struct {
 	out     io.Writer
 	rewrite bool

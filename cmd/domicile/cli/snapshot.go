@@ -9,13 +9,13 @@ import (
 	"domicile/internal/api"
 )
 
-// places say who is in which groups and teams. No list does, and to ask about each of 100,000 people would take long.
+// places holds the groups and teams of each user. Lists omit them, and a request for each of 100,000 people would take too long.
 type places struct {
 	users  map[string]*placesOfUser
 	groups map[string]*groupWithMembers
 }
 
-// placesOfUser are what lists leave out of a user.
+// placesOfUser are a user's groups and teams, which lists omit.
 type placesOfUser struct {
 	Phone     string            `json:"phone,omitempty"`
 	Confirmed bool              `json:"phone_confirmed,omitempty"`
@@ -31,7 +31,7 @@ type groupWithMembers struct {
 	members []*who
 }
 
-// pageOfMembers is what lists leave out of a group.
+// pageOfMembers is a group's members, which lists omit.
 type pageOfMembers struct {
 	Members []*who `json:"members"`
 	api.NextPage
@@ -44,7 +44,7 @@ type who struct {
 	DisplayName string `json:"display_name,omitempty"`
 }
 
-// placesIn reads the snapshot of an organization's feed, which tells of everybody at once.
+// placesIn reads the snapshot of an organization's feed, which has all memberships.
 func (c *client) placesIn(ctx context.Context, organization string) (places, error) {
 	p := places{make(map[string]*placesOfUser), make(map[string]*groupWithMembers)}
 	body, err := c.open(ctx, pathOf(organization, api.Do.GetSnapshot.Row, ""))
@@ -52,7 +52,7 @@ func (c *client) placesIn(ctx context.Context, organization string) (places, err
 		return p, err
 	}
 	defer body.Close()
-	teams := make(map[string]*api.UserInTeam) // one for all who have the same role there
+	teams := make(map[string]*api.UserInTeam) // shared by all members with the same role
 	for events := json.NewDecoder(body); ; {
 		var event api.Event
 		if err := events.Decode(&event); err != nil {
@@ -89,7 +89,7 @@ func (p *places) join(group *groupWithMembers, member string) {
 	}
 }
 
-// membersOf gives a page of a group's members, as the API does of lists.
+// membersOf returns a page of a group's members, in the format of the API's lists.
 func (p *places) membersOf(group, page string) pageOfMembers {
 	known, ok := p.groups[group]
 	if !ok { // it was not there yet

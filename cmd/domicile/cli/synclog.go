@@ -51,7 +51,7 @@ func newSyncLogTryCommand(n noun[api.ScimRehearsal]) *cobra.Command {
 	return cmd
 }
 
-// effectsOf tells what a request would do to each user and group, and what it would be answered.
+// effectsOf shows what a request would do to each user and group, and its response.
 func effectsOf(r *api.ScimRehearsal) [][]string {
 	var rows [][]string
 	for _, e := range r.Effects {

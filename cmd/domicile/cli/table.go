@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-// listed is a list as people read it. Each column is a header and a field of T, or a header alone whose cells are computed.
+// listed formats a list as a table. Each column is a header and a field of T, or only a header if its cells are computed.
 func listed[T any](rows []T, columns string, computed map[string]func(*T) string, none string) table {
 	t := table{none: none}
 	fields := api.FieldsOf(reflect.TypeFor[T](), always)
@@ -28,7 +28,7 @@ func listed[T any](rows []T, columns string, computed map[string]func(*T) string
 		t.headers = append(t.headers, strings.Join(words[:last], " "))
 		show = append(show, func(row *T) string {
 			text := cell(valueOf(reflect.ValueOf(row).Elem(), &fields[i]), &fields[i])
-			if fields[i].Type.Kind() == reflect.Slice { // is one word, for programs that split rows at spaces
+			if fields[i].Type.Kind() == reflect.Slice { // one word, for programs that split rows at spaces
 				text = strings.ReplaceAll(text, ", ", ",")
 			}
 			return text
@@ -44,7 +44,7 @@ func listed[T any](rows []T, columns string, computed map[string]func(*T) string
 	return t
 }
 
-// detailed is one thing as people read it: a row for each field that it has, and one for each item of a list of things.
+// detailed formats one resource: a row for each field that has a value, and one for each item of a list of objects.
 func detailed(v any) table {
 	var t table
 	all := reflect.Indirect(reflect.ValueOf(v))
@@ -77,23 +77,23 @@ func (t *table) begin(labels []string) {
 	slices.SortStableFunc(t.rows, func(a, b []string) int { return cmp.Compare(place(a), place(b)) })
 }
 
-// valueOf returns the value of a field; none where an object on the way is missing.
+// valueOf returns the value of a field, or none if an enclosing object is missing.
 func valueOf(v reflect.Value, f *api.Field) reflect.Value {
 	value, _ := v.FieldByIndexErr(f.Index)
 	return value
 }
 
-// cell shows a value in a table, and what its tag says where it is nothing.
+// cell formats a value for a table. An empty value gets the placeholder from its tag.
 func cell(v reflect.Value, f *api.Field) string { return cmp.Or(words(v, f), f.Tag.Get("none"), "-") }
 
-// words is what a value is to people; "" is nothing.
+// words formats a value for people; "" if it is empty.
 func words(v reflect.Value, f *api.Field) string {
 	if !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil() {
 		return ""
 	}
 	switch value := reflect.Indirect(v).Interface().(type) {
 	case time.Time:
-		if f.Path == "at" { // a row of a log, which people compare with other logs
+		if f.Path == "at" { // a log row, which people compare with other logs
 			return value.UTC().Format(time.RFC3339)
 		}
 		return day(value)
@@ -118,7 +118,7 @@ func words(v reflect.Value, f *api.Field) string {
 	switch v = reflect.Indirect(v); v.Kind() {
 	case reflect.Struct:
 		return strings.Join(partsOf(v), ", ")
-	case reflect.String: // a secret is shown where the API shows it: this once
+	case reflect.String: // a secret is shown when the API returns it, which is once
 		return v.String()
 	case reflect.Slice:
 		if kind := v.Type().Elem().Kind(); kind == reflect.Struct || kind == reflect.Map {
@@ -130,7 +130,7 @@ func words(v reflect.Value, f *api.Field) string {
 	}
 }
 
-// partsOf shows an object in one cell: what there is of its fields, and the names of those that are true.
+// partsOf formats an object in one cell: the values of its fields, and the names of those that are true.
 func partsOf(v reflect.Value) []string {
 	var parts []string
 	for _, field := range api.FieldsOf(v.Type(), always) {

@@ -51,7 +51,7 @@ func findTeam(ctx context.Context, c *client, path, name string) (string, error)
 	return only(found, name, func(t api.Team) (id, label string) { return t.ID, t.Source })
 }
 
-// sameName reports whether two names differ at most in letter case, and in spaces that nobody sees.
+// sameName reports whether two names are equal, ignoring letter case and invisible spaces.
 func sameName(a, b string) bool {
 	a, _ = text.Name(a)
 	b, _ = text.Name(b)

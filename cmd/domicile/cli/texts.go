@@ -9,14 +9,14 @@ import (
 	"domicile/internal/text"
 )
 
-// texts is the value of a flag for a text, or for a list of them, as the API reads its kind. What means nothing stays as it was typed: the API
-// refuses it with the reason, and with all else that is wrong.
+// texts is the value of a flag for a text or a list of texts, normalized as the API does it. Invalid input stays as it was typed: the API
+// refuses it with the reason, together with all other errors.
 type texts struct {
 	all   *[]string
 	list  bool
 	name  string // of the kind
 	kind  text.Kind
-	among []string // those that may be chosen; none: whatever is of the kind
+	among []string // the allowed values; none: any text of the kind
 }
 
 // TextsVar adds a flag that takes texts of a kind of package text; it may be repeated.
@@ -36,7 +36,7 @@ func textsOf(f *api.Field, list bool) *texts {
 	return value
 }
 
-// Set implements pflag.Value. An empty text takes away what a list has.
+// Set implements pflag.Value. An empty text clears a list.
 func (t *texts) Set(given string) error {
 	if !t.list {
 		*t.all = []string{given}
@@ -71,7 +71,7 @@ func (t *texts) read(given string) ([]string, error) {
 
 // String implements pflag.Value.
 func (t *texts) String() string {
-	if t.all == nil { // pflag asks a value that nobody made
+	if t.all == nil { // pflag calls this on a zero value
 		return ""
 	}
 	return strings.Join(*t.all, ",")

@@ -20,8 +20,8 @@ func eachFlag(cmd *cobra.Command, visit func(command string, f *pflag.Flag)) {
 	}
 }
 
-// TestField_typed02_everyFlagReadsTexts goes through every flag that stands for a text of the API: what people write is read as they meant it,
-// and what has no meaning is left for the API to refuse with the reason.
+// TestField_typed02_everyFlagReadsTexts checks every flag for a text of the API: valid input is normalized, and invalid input is left for the
+// API to refuse with the reason.
 func TestField_typed02_everyFlagReadsTexts(t *testing.T) {
 	flags, choices, times := 0, 0, 0
 	eachFlag(New("test"), func(command string, f *pflag.Flag) {
@@ -69,7 +69,7 @@ func TestField_typed02_everyFlagReadsTexts(t *testing.T) {
 	}
 }
 
-// TestField_typed02_arguments: what is named on a command line may be pasted, too.
+// TestField_typed02_arguments: arguments may be pasted, too.
 func TestField_typed02_arguments(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email", "Root <root@rep.example>")

@@ -17,7 +17,7 @@ func newTokenCommand() *cobra.Command {
 		say(t, "revoke", do.RevokeScimToken, "Refuse a token from now on", "Token %s is revoked."))
 }
 
-// named gives what is made for SCIM a name where nobody says one.
+// named gives a SCIM credential a default name.
 func named(cmd *cobra.Command) *cobra.Command {
 	make := cmd.RunE
 	cmd.Flag("name").DefValue = "SCIM"

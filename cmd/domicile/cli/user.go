@@ -41,7 +41,7 @@ func groupsOf(u *api.UserWithGroups) [][]string {
 	return [][]string{{"groups", orDash(strings.Join(names, ", "))}}
 }
 
-// calledSo is what usage texts call a user.
+// calledSo is the name of a user argument in usage texts.
 const calledSo = "ID|NAME|EMAIL"
 
 func newUserInviteCommand(n noun[api.UserWithGroups]) *cobra.Command {

@@ -20,8 +20,8 @@ import (
 // maxReplay is the largest request body that is kept so that the request can go to another node, in bytes.
 const maxReplay = 16 << 20
 
-// balancer sends each request to the next ready node of a region. A request that no node has received (its connection was
-// refused) goes to the next one; so does a read whose node died under it.
+// balancer sends each request to the next ready node of a region. It retries on the next node if the connection was refused, or if a
+// node died during a read.
 type balancer struct {
 	targets   []*target
 	next      atomic.Uint64
@@ -52,7 +52,7 @@ func (b *balancer) handler(logger *slog.Logger) http.Handler {
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.URL.Host = "http", "region"
 			r.Out.Host = r.In.Host
-			r.Out.URL.RawQuery = r.In.URL.RawQuery // as it came: what is wrong with it is for the node to say
+			r.Out.URL.RawQuery = r.In.URL.RawQuery // unchanged: the node reports any errors in it
 			r.SetXForwarded()
 		},
 		Transport:     b,

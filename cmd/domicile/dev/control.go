@@ -21,7 +21,7 @@ import (
 // The running dev command listens on a socket in its directory, so that another terminal can tell it what to do.
 func controlSocket(dir string) string { return filepath.Join(dir, "control.sock") }
 
-// maxSocketPath is what the kernel takes for the path of a socket, less the zero byte at its end.
+// maxSocketPath is the kernel's limit for the path of a socket, without the trailing zero byte.
 const maxSocketPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
 // actions are what `domicile dev ACTION NODE` may ask for.
@@ -121,7 +121,7 @@ func (in *installation) letIn(ctx context.Context, node *region.Node) {
 	defer cancel()
 	for i, r := range in.regions {
 		if slices.Contains(r.Nodes, node) {
-			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil) // refused for one that was not removed
+			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil) // fails for a node that was not removed
 		}
 	}
 }

@@ -26,16 +26,15 @@ type Options struct {
 	Fresh      bool      // wipe Dir first
 	BasePort   int       // the us region takes BasePort…+99, eu +100…+199, provider, mail and DNS +200…
 	Executable string    // this binary
-	Out        io.Writer // for the table, and what happens later
-	Manifest   io.Writer // gets the manifest as JSON in place of the table; nil: nobody wants it
+	Out        io.Writer // for the table, and later messages
+	Manifest   io.Writer // gets the manifest as JSON instead of the table; may be nil
 	Logger     *slog.Logger
 }
 
 // ports is how many an installation takes from BasePort on, gaps included.
 const ports = 300
 
-// Validate refuses what could only fail half-way: ports that there are not, and a directory whose path is too long for a
-// socket in it.
+// Validate refuses options that would fail half-way: invalid ports, and a directory whose path is too long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-ports {
 		return fmt.Errorf("the first of %d ports must be 1 to %d, not %d", ports, 1<<16-ports, o.BasePort)
@@ -62,7 +61,7 @@ type installation struct {
 
 	mu       sync.Mutex
 	manifest Manifest
-	complete bool // the manifest names all that there is
+	complete bool // the manifest is complete
 }
 
 // Run starts everything, prints the table and stays until ctx ends; then it stops everything in order.
@@ -106,7 +105,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 }
 
-// wipe removes an earlier dev installation; a directory that is none is left alone.
+// wipe removes an earlier dev installation. It leaves any other directory alone.
 func wipe(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 {
@@ -252,8 +251,8 @@ func (in *installation) nodeEnded(node *region.Node, err error) {
 	in.fail(in.refresh())
 }
 
-// refresh writes dev.json with the process ids of now. A start that fails half-way leaves the one before: it has what no later start can
-// find out, such as tokens.
+// refresh writes dev.json with the current process ids. A start that fails half-way keeps the previous file, because a later start
+// cannot recover its contents, such as tokens.
 func (in *installation) refresh() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()

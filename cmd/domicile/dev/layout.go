@@ -26,7 +26,7 @@ func places(base int) []place {
 	return []place{{id: "us", name: "United States", base: base}, {id: "eu", name: "European Union", base: base + 100}}
 }
 
-// prepare makes the files of a region, as far as they are not there from an earlier start.
+// prepare creates the files of a region, unless an earlier start left them.
 func (o *Options) prepare(ctx context.Context, p place, all []place) (*region.Region, error) {
 	backups, err := filepath.Abs(filepath.Join(o.Dir, p.id, "backups"))
 	if err == nil {

@@ -21,7 +21,7 @@ import (
 func (o *Options) mailServer() string { return region.Loopback(o.BasePort + 225) }
 func (o *Options) mailInbox() string  { return region.Loopback(o.BasePort + 226) }
 
-// mail is what the nodes of a region are told about the mail sink.
+// mail returns the nodes' configuration for the mail sink.
 func (o *Options) mail(p place) config.Mail {
 	return config.Mail{
 		SMTP: o.mailServer(), TLS: "none", From: fmt.Sprintf("Domicile <no-reply@%s.domicile.example>", p.id),
@@ -29,7 +29,7 @@ func (o *Options) mail(p place) config.Mail {
 	}
 }
 
-// phone is what the nodes are told about telephones: the mail sink takes codes for them too, by the webhook.
+// phone returns the nodes' configuration for text messages: the mail sink receives them too, by webhook.
 func (o *Options) phone() config.Phone {
 	return config.Phone{Webhook: "http://" + o.mailInbox() + phonePath, SecretFile: o.phoneSecretFile()}
 }

@@ -69,7 +69,7 @@ type IdPManifest struct {
 	Spare  SpareManifest   `json:"spare"`
 }
 
-// SpareManifest is a client at the demo provider that no organization uses yet, and the domain of people there who nobody knows yet.
+// SpareManifest is a client at the demo provider that no organization uses yet, and the domain of people there who are not users yet.
 type SpareManifest struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret"`
@@ -107,7 +107,7 @@ func ReadManifest(dir string) (Manifest, error) {
 	return m, nil
 }
 
-// oldManifest is ReadManifest where no file yet is no fault.
+// oldManifest is ReadManifest, but a missing file is not an error.
 func oldManifest(dir string) (Manifest, error) {
 	m, err := ReadManifest(dir)
 	if errors.Is(err, os.ErrNotExist) {

@@ -11,7 +11,7 @@ import (
 	"domicile/test/region"
 )
 
-// The demo's DNS is the only one that its nodes ask for proofs of domains. It knows what `domicile dev dns` puts into it.
+// The demo's DNS server is the only one that its nodes use to verify domains. `domicile dev dns` sets its records.
 func (o *Options) nameServer() string { return region.Loopback(o.BasePort + 230) }
 
 func (in *installation) startNames() error {
@@ -28,7 +28,7 @@ func (in *installation) startNames() error {
 // maxRecord is how much text a TXT record of the demo has.
 const maxRecord = 1 << 10
 
-// publish answers PUT /dns/{name}: the body becomes the one TXT record of a name, an empty one takes it away.
+// publish handles PUT /dns/{name}: the body becomes the name's only TXT record; an empty body removes it.
 func (in *installation) publish(w http.ResponseWriter, r *http.Request) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRecord))
 	if err != nil {
@@ -44,7 +44,7 @@ func (in *installation) publish(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// Publish gives a name of the demo's DNS one TXT record, in the dev command that runs on dir; an empty text takes it away.
+// Publish sets a name's only TXT record in the DNS of the dev command that runs on dir. An empty text removes it.
 func Publish(ctx context.Context, dir, name, text string) error {
 	return tell(ctx, dir, http.MethodPut, "dns", name, text)
 }

@@ -33,8 +33,7 @@ var demos = map[string]demo{
 	}},
 }
 
-// spare is for somebody who tries the way from a request to a connection: a client at the demo provider, and people of a domain that
-// nobody has proved.
+// spare is for trying out a connection request: a client at the demo provider, and people in an unverified domain.
 var spare = demo{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
 
 const spareClient = "spare"
@@ -56,7 +55,7 @@ func consoleLink(ctx context.Context, admin region.API) (string, error) {
 	return made.URL, err
 }
 
-// seed settles a region and makes its demo organization, or finds it where an earlier start made it.
+// seed configures a region and creates its demo organization, unless an earlier start did.
 func seed(ctx context.Context, p place, admin region.API, issuer, secret string, old Manifest) (OrganizationManifest, error) {
 	d := demos[p.id]
 	if err := admin.Settle(ctx); err != nil {
@@ -79,7 +78,7 @@ func seed(ctx context.Context, p place, admin region.API, issuer, secret string,
 	return found(ctx, p, admin, d, issuer, secret)
 }
 
-// found makes the demo organization with a SCIM token, a connection and its provisioned people.
+// found creates the demo organization with a SCIM token, a connection and its provisioned people.
 func found(ctx context.Context, p place, admin region.API, d demo, issuer, secret string) (OrganizationManifest, error) {
 	var none OrganizationManifest
 	var org, token struct {
@@ -114,8 +113,8 @@ func found(ctx context.Context, p place, admin region.API, d demo, issuer, secre
 	return o, lead(ctx, admin, path+"/access")
 }
 
-// ownersConsole begins the owner's sign-in as a tile of the demo provider does, so that one click there leads to the console. It lets
-// nobody in by itself: the owner signs in like everybody.
+// ownersConsole starts the owner's sign-in as a tile of the demo provider does, so that one click there opens the console. It grants no
+// access by itself: the owner signs in as usual.
 func ownersConsole(p place, connection ConnectionManifest) string {
 	d := demos[p.id]
 	query := url.Values{"login_hint": {d.email(d.people[0])}, "target_link_uri": {"/console"}}
@@ -160,7 +159,7 @@ func provision(ctx context.Context, scim region.API, d demo) (owner string, err 
 	return owner, nil
 }
 
-// lead makes the administrators' group lead to their role, in the two steps in which people do it.
+// lead maps the administrators' group to their role, in the same two steps as a person would.
 func lead(ctx context.Context, admin region.API, path string) error {
 	rules := map[string]any{
 		"mode": "auto", "auto": map[string]any{"roles": []map[string]any{{"group": administrators, "role": "administrator"}}},

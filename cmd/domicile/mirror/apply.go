@@ -17,7 +17,7 @@ var (
 	putMembership = memberships.put("SELECT organization_id, $2::text, id, $4::text" + ofPerson + "$3")
 	putRoles      = roles.put("SELECT organization_id, id, unnest($3::text[])" + ofPerson + "$2")
 
-	// A DO block takes no arguments, so what is to go is named in settings of the transaction.
+	// A DO block takes no arguments, so the rows to delete are passed in settings of the transaction.
 	nameGone         = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
 	goneOrganization = "organization_id = current_setting('mirror.organization')"
 	goneID           = "id = current_setting('mirror.id')"
@@ -36,7 +36,7 @@ var (
 // batchSize is how many events or rows go to the database at once.
 const batchSize = 2000
 
-// apply makes the changes that events tell of, in their order.
+// apply applies events in their order.
 func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	for part := range slices.Chunk(events, batchSize) {
 		var batch pgx.Batch

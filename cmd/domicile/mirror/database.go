@@ -25,7 +25,7 @@ type Database struct {
 	conn   *pgx.Conn // nil: there is none
 }
 
-// SchemaName is what schemas may be called: names that queries need not quote.
+// SchemaName matches the allowed schema names: those that queries need not quote.
 var SchemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 
 // NewDatabase reads the URL of a database. Its errors never have the URL, which may hold a password.
@@ -56,7 +56,7 @@ func (d *Database) Close() {
 	}
 }
 
-// State reads what the schema says of itself, without waiting for a mirror that writes.
+// State reads the schema's state, without waiting for a mirror that is writing.
 func (d *Database) State(ctx context.Context) (s State, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -70,7 +70,7 @@ func (d *Database) State(ctx context.Context) (s State, err error) {
 // errOvertaken says that another mirror has changed the schema meanwhile.
 var errOvertaken = errors.New("another mirror was quicker")
 
-// change runs a transaction that has the schema for itself, unless the schema is no longer in the state that the change follows.
+// change runs a transaction with exclusive access to the schema. It fails if the schema is no longer in the expected state.
 func (d *Database) change(ctx context.Context, from *State, do func(*transaction) error) error {
 	return d.transact(ctx, func(t *transaction) error {
 		// A mirror that hangs must not keep the lock. Limits that are meant for the application's queries would stop each snapshot, and
@@ -110,7 +110,7 @@ func (d *Database) transact(ctx context.Context, do func(*transaction) error) er
 	if !ok {
 		return err
 	}
-	// No other try helps against a wrong password, database, right or table.
+	// Retrying does not help against a wrong password, database, permission or table.
 	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool { return strings.HasPrefix(said.Code, class) }) {
 		return refusef("PostgreSQL, schema %s: %w", d.schema, said)
 	}

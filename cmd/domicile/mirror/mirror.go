@@ -14,7 +14,7 @@ import (
 
 // Feed is the event feed of a region. An organization is an id, and "" stands for all of them.
 type Feed interface {
-	// Find returns the id of the organization that people call so.
+	// Find resolves an organization's name to its id.
 	Find(ctx context.Context, name string) (string, error)
 	Source(ctx context.Context, organization string) (api.EventSource, error)
 	Snapshot(ctx context.Context, organization string) (io.ReadCloser, error)
@@ -22,10 +22,10 @@ type Feed interface {
 	Events(ctx context.Context, organization, after string, wait time.Duration) (api.Events, error)
 }
 
-// ErrMissed says that only a snapshot has what has happened.
+// ErrMissed means that events were missed, and a snapshot is needed.
 var ErrMissed = errors.New("events were missed, or the region was restored")
 
-// Refusal is an error that another try would only repeat. It ends a mirror.
+// Refusal is a permanent error. It stops a mirror.
 type Refusal struct{ Err error }
 
 // Error implements error.
@@ -40,21 +40,21 @@ func refusef(format string, args ...any) error { return Refusal{fmt.Errorf(forma
 type Mirror struct {
 	Feed     Feed
 	Database *Database
-	Of       string        // the one organization to keep, as people call it; "": all
+	Of       string        // name or id of the only organization to mirror; "": all
 	Once     bool          // end when the tables have caught up
-	Patience time.Duration // give up when tries have failed for so long; 0: never
+	Patience time.Duration // give up after failing for this long; 0: never
 	Log      *slog.Logger
 
 	source    api.EventSource
 	state     State
-	had       []string  // the attributes of the source when the tables last had them; nil: they never had
+	had       []string  // the source's attributes when the tables last matched it; nil: never
 	failing   time.Time // since when; zero: the last try went well
 	following bool      // the feed has answered since the last failure
-	missed    string    // a position from which the feed does not go on
+	missed    string    // a position from which the feed cannot continue
 }
 
 const (
-	pollWait     = 10 * time.Second       // for events; so often a mirror notes that there are none
+	pollWait     = 10 * time.Second       // for events; an idle mirror updates its time this often
 	gatherFor    = 100 * time.Millisecond // between transactions, so that a busy region makes few of them
 	firstPause   = 100 * time.Millisecond // after a failure
 	longestPause = 5 * time.Second
@@ -88,8 +88,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// follow makes one step after the other, until one fails. It checks the source first: after a failure, another cluster may answer
-// at the same address.
+// follow runs steps until one fails. It checks the source first: after a failure, another cluster may answer at the same address.
 func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.identify(ctx); err != nil {
 		return err
@@ -115,7 +114,7 @@ func (m *Mirror) identify(ctx context.Context) (err error) {
 	}
 	id := ""
 	if m.Of != "" {
-		// The name of an organization that is gone leads nowhere, or to another one.
+		// The name of a deleted organization resolves to nothing, or to another organization.
 		if m.state.Organization != "" {
 			m.source, err = m.Feed.Source(ctx, m.state.Organization)
 			if _, refused := errors.AsType[Refusal](err); !refused && (err != nil || m.source.Gone) {
@@ -145,7 +144,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, m.snapshot(ctx, "the schema has none")
 	case m.state.version < len(migrations):
 		return false, m.snapshot(ctx, "the schema is of an older release")
-	case !same && m.had != nil && slices.Equal(m.had, m.source.Attributes): // or the two would take turns with snapshots
+	case !same && m.had != nil && slices.Equal(m.had, m.source.Attributes): // otherwise two mirrors would keep replacing each other's snapshot
 		return false, refusef("a mirror whose key has other attributes has taken over schema %s", m.Database.schema)
 	case !same:
 		return false, m.snapshot(ctx, "the key has other attributes")
@@ -191,11 +190,11 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 	return err == nil && !page.More, err
 }
 
-// maxChange is up to how many events of one change are applied in one transaction.
+// maxChange is the most events of one change that are applied in one transaction.
 const maxChange = 200_000
 
-// read returns the next events, and ends where a change ends: whoever goes from one team to another is never seen in both, or in none.
-// The events of one change have the same time.
+// read returns the next events, up to the end of a change, so that a person who switches teams is never seen in both or in neither. The
+// events of one change have the same time.
 func (m *Mirror) read(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {
@@ -239,7 +238,7 @@ func sameFeed(a, b *api.EventSource) bool {
 	return a.Region == b.Region && a.Cluster == b.Cluster && a.Organization == b.Organization
 }
 
-// Describe names a feed to people.
+// Describe returns a readable name for a feed.
 func Describe(s *api.EventSource) string {
 	region := fmt.Sprintf("region %s (cluster %s)", s.Region, s.Cluster)
 	if s.Organization == "" {

@@ -90,7 +90,7 @@ var migrations = []string{`
 	);
 `}
 
-// State is what a schema says of itself.
+// State is the mirror's state, as stored in the schema.
 type State struct {
 	api.EventSource
 	Position string    `json:"position"`       // in the feed; "": a snapshot is due
@@ -100,7 +100,7 @@ type State struct {
 	version int
 }
 
-// state reads the state. That of a schema which no mirror has is empty.
+// state reads the state. It is empty for a schema that no mirror has used.
 func (t *transaction) state(ctx context.Context) (s State, err error) {
 	var made bool
 	err = t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&made)
@@ -127,7 +127,7 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	if from == len(migrations) {
 		return nil
 	}
-	// IF NOT EXISTS would want the right to create schemas even where it is there.
+	// IF NOT EXISTS would require the permission to create schemas, even if the schema exists.
 	var there bool
 	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, t.schema).Scan(&there); err != nil {
 		return err
@@ -144,14 +144,14 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	return t.run(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
 }
 
-// claim stores whose copy the tables are, as of the beginning of the transaction.
+// claim stores the source of the tables, as of the beginning of the transaction.
 func (t *transaction) claim(ctx context.Context, source *api.EventSource, position string) error {
 	return t.run(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
 		DO UPDATE SET attributes = excluded.attributes, position = excluded.position, as_of = excluded.as_of`,
 		source.Region, source.Cluster, source.Organization, cleanAll(source.Attributes), position)
 }
 
-// advance stores the position, and up to when the tables have all changes; nil: up to now.
+// advance stores the position, and the time up to which the tables are current; nil: now.
 func (t *transaction) advance(ctx context.Context, position string, asOf *time.Time) error {
 	return t.run(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
 }

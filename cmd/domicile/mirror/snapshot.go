@@ -75,7 +75,7 @@ type staging struct {
 
 func stagingOf(t *table) string { return "snapshot_" + t.name }
 
-// replace makes the tables equal to what fill stages. It makes and migrates them too, so that nobody finds them empty.
+// replace makes the tables equal to the rows that fill stages. It also creates and migrates them, so that no reader sees them empty.
 func (s *staging) replace(ctx context.Context, version int, source *api.EventSource, fill func() (position string, err error)) error {
 	if err := s.migrate(ctx, version); err != nil {
 		return err

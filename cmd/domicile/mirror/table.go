@@ -14,7 +14,7 @@ type table struct {
 	key    []string
 	values []string
 	row    func(*api.Event) []any // key and values; nil: a table with several rows for an event
-	held   bool                   // an application's foreign key may hold a row, which is emptied then; the last value is deleted
+	held   bool                   // a foreign key may block a deletion: the row is then emptied; the last value is the column deleted
 }
 
 var (
@@ -52,11 +52,11 @@ var (
 	}
 	roles = &table{name: "roles", key: []string{"organization_id", "person_id", "role"}}
 
-	// tables are in the order in which rows come. They go in the opposite one.
+	// tables are in the order of insertion. Rows are deleted in the reverse order.
 	tables = []*table{organizations, people, teams, memberships, roles}
 )
 
-// rolesOf lists the roles that role.changed tells of.
+// rolesOf lists the roles in a role.changed event.
 func rolesOf(e *api.Event) []string {
 	if e.Role == "" {
 		return cleanAll(e.Roles)
@@ -85,7 +85,7 @@ func (t *table) put(rows string) string {
 		list(t.values, "? = excluded.?", ", "), list(t.values, "t.?", ", "), list(t.values, "excluded.?", ", "))
 }
 
-// putOne returns a statement that stores the row which is its arguments.
+// putOne returns a statement that stores its arguments as one row.
 func (t *table) putOne() string {
 	arguments := make([]string, len(t.columns()))
 	for i := range arguments {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// clean replaces the one character that PostgreSQL stores in no text.
+// clean replaces the one character that PostgreSQL cannot store in text.
 func clean(text string) string { return strings.ReplaceAll(text, "\x00", "\uFFFD") }
 
 // cleanAll never returns nil, which would be NULL.
@@ -43,7 +43,7 @@ func cleanValue(value any) any {
 	switch value := value.(type) {
 	case string:
 		return clean(value)
-	case json.Number: // JSON's have no bounds, PostgreSQL's have
+	case json.Number: // JSON numbers are unbounded, PostgreSQL's are not
 		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 || len(strings.TrimLeft(exponent, "+-")) > 3 {
 			return string(value)
 		}

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/egress"
 )
 
-// backupStore returns the region's place for backups, nil where the configuration names none.
+// backupStore returns the region's backup store, or nil if none is configured.
 func backupStore(cfg config.Config, k keys) (*backup.Store, error) {
 	if cfg.Backup.To == "" {
 		return nil, nil
@@ -30,7 +30,7 @@ func backupStore(cfg config.Config, k keys) (*backup.Store, error) {
 	}}, nil
 }
 
-// newBackups returns what takes a backup when one is due, nil without a place for them.
+// newBackups returns the job that takes scheduled backups, or nil without a store.
 func newBackups(cfg config.Config, store *backup.Store, o *observability, service *console.Service) func(context.Context) error {
 	if store == nil {
 		return nil

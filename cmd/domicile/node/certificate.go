@@ -10,12 +10,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// certificateWarning is how long before its end the public certificate is spoken of.
+// certificateWarning is how long before the public certificate expires the warnings begin.
 const certificateWarning = 14 * 24 * time.Hour
 
-// certificateProblem says what is wrong with the public certificate, in days, so that it says something else each day;
-// "" while all is well. A node with an expired one goes on: behind a proxy that does not look, people are served, and if all
-// nodes refused at once, nobody would be.
+// certificateProblem describes a problem with the public certificate, or returns "". It counts in days, so the text changes daily. A
+// node keeps running with an expired certificate: it still works behind a proxy that does not check it, and all nodes would stop at
+// once.
 func (l *live) certificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {
@@ -33,7 +33,7 @@ func (l *live) certificateProblem(now time.Time) string {
 	return ""
 }
 
-// watchCertificate takes over a renewed certificate, and writes each new problem into the log, until ctx ends.
+// watchCertificate loads a renewed certificate, and logs each new problem, until ctx ends.
 func (l *live) watchCertificate(ctx context.Context, logger *slog.Logger) {
 	ticker := time.NewTicker(time.Minute)
 	defer ticker.Stop()

@@ -26,9 +26,8 @@ type Verdict struct {
 	Warnings []string
 }
 
-// Check builds the node of a configuration file as Serve does, and stops where Serve opens disk and network: there it only
-// tries what Serve would do, and leaves nothing behind. What a running node holds, its ports and the lock of its data
-// directory, is no fault, since a node is checked before it is restarted.
+// Check builds the node of a configuration file as Serve does, but only probes the disk and the network, and leaves nothing behind.
+// Ports and the data directory's lock that a running node holds are not errors, because a node is checked before it is restarted.
 func Check(ctx context.Context, file string) (Verdict, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -37,7 +36,7 @@ func Check(ctx context.Context, file string) (Verdict, error) {
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
 		defer os.Remove(cfg.Traces.File) // assemble makes it
 	}
-	cfg.Log.Endpoint = "" // what is said here is for who asks
+	cfg.Log.Endpoint = "" // the output is for the caller only
 	n, err := assemble(ctx, cfg)
 	if err != nil {
 		return Verdict{}, err
@@ -61,8 +60,8 @@ func Check(ctx context.Context, file string) (Verdict, error) {
 	return Verdict{identity, n.warnings(time.Now())}, errors.Join(faults...)
 }
 
-// shutNetworks says which networks are listed as private ones that may be called, and are not called all the same. A node that runs with
-// such a list goes on, as it always did.
+// shutNetworks reports the networks in allow_private that stay blocked anyway. A node still starts with such a list, as in earlier
+// releases.
 func shutNetworks(cfg config.Config) (faults []string) {
 	if cfg.Dev {
 		return nil // calls loopback
@@ -83,20 +82,19 @@ func shutNetworks(cfg config.Config) (faults []string) {
 	return faults
 }
 
-// mayListen asks by UDP whether an address is this machine's and the port allowed: that meets no node that runs.
+// mayListen checks that an address is local and the port allowed. It uses UDP, which does not conflict with a running node.
 func mayListen(ctx context.Context, address string) error {
 	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil
 	}
 	if err != nil {
-		return errors.Unwrap(err) // the words around it are about UDP, which nobody has configured
+		return errors.Unwrap(err) // the wrapper mentions UDP, which would confuse the operator
 	}
 	return socket.Close()
 }
 
-// mayWrite makes a file in a directory and removes it. A directory that is not there yet is judged by the one that it would
-// be made in.
+// mayWrite creates a file in a directory and removes it. If the directory does not exist yet, it checks the parent.
 func mayWrite(directory string) error {
 	if _, err := os.Lstat(directory); errors.Is(err, fs.ErrNotExist) {
 		return mayWrite(filepath.Dir(directory))
@@ -108,8 +106,8 @@ func mayWrite(directory string) error {
 	return errors.Join(trial.Close(), os.Remove(trial.Name()))
 }
 
-// mayEnter refuses a node that would wait for ever to become a member: it has no data, knows no other node, and does not
-// found a region alone.
+// mayEnter refuses a node that would wait forever to become a member: it has no data, knows no other node, and does not bootstrap a
+// region alone.
 func mayEnter(cfg config.Config) error {
 	if peers := cfg.Peer; holdsData(cfg) || peers.BootstrapExpect == 1 || len(nodesOf(peers)) > 1 {
 		return nil
@@ -130,13 +128,13 @@ func nodesOf(peers config.Peer) []string {
 	return slices.Compact(all)
 }
 
-// warnings are what Serve starts with all the same.
+// warnings lists problems that do not keep Serve from starting.
 func (n *node) warnings(now time.Time) []string {
 	var found []string
 	if problem := n.keys.live.certificateProblem(now); problem != "" {
 		found = append(found, problem)
 	}
-	// It may join all the same: a region that has shrunk keeps its bootstrap_expect.
+	// It may still join: a region that has shrunk keeps its bootstrap_expect.
 	if named, wanted := len(nodesOf(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; named < wanted && !holdsData(n.cfg) {
 		found = append(found, fmt.Sprintf("this node can join a region, but not begin a new one: peer.bootstrap_expect is %d, but "+
 			"peer.seeds and peer.advertise name %d nodes", wanted, named))

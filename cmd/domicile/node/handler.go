@@ -18,7 +18,8 @@ import (
 	"domicile/internal/egress"
 )
 
-// providerPorts returns the ports that the region's settings open for identity providers; none while the node knows of none.
+// providerPorts returns the ports that the region's settings allow for identity providers; none while the node does not know the
+// settings.
 func providerPorts(node state.Viewer) []uint16 {
 	view, err := node.View(context.Background(), state.Local())
 	if err != nil {
@@ -27,7 +28,7 @@ func providerPorts(node state.Viewer) []uint16 {
 	return view.Settings().ProviderPorts
 }
 
-// newServices makes the services over the cluster, and the HTTP handler before them.
+// newServices creates the services on top of the cluster, and the HTTP handler in front of them.
 func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node) (*services.Services, http.Handler, error) {
 	region, regions := cfg.Directory()
 	agent := "Domicile (+" + region.URL + ")"
@@ -71,8 +72,8 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 	return all, handler, err
 }
 
-// toApplications is the way out to the operator's applications. They are told of logouts, and nobody waits for that: they have as
-// long as the job gives them.
+// toApplications is the HTTP client for the operator's applications. No request waits for a logout call, so only the job's timeout
+// applies.
 func toApplications(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate: cfg.Applications.AllowPrivate, AllowPorts: cfg.Applications.AllowPorts, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev,
@@ -80,8 +81,8 @@ func toApplications(cfg config.Config, agent string) egress.Config {
 	}
 }
 
-// newPhoneSender returns the way to people's telephones, nil where the configuration names none. The operator chose the address, and with
-// it the port.
+// newPhoneSender returns the sender of text messages, or nil if none is configured. The operator chose the address, so its port is
+// allowed.
 func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, error) {
 	address, err := url.Parse(cfg.Phone.Webhook)
 	if err != nil || cfg.Phone.Webhook == "" {
@@ -92,7 +93,7 @@ func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, erro
 	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(way), time.Now)
 }
 
-// toChosen is the way out to one address that the configuration names, with its port.
+// toChosen is the HTTP client for one configured address, including its port.
 func toChosen(cfg config.Config, kind egress.Kind, address *url.URL, private []netip.Prefix) egress.Config {
 	way := egress.Config{Kind: kind, AllowPrivate: private, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev}
 	if port, err := strconv.ParseUint(address.Port(), 10, 16); err == nil {

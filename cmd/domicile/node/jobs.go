@@ -21,7 +21,7 @@ import (
 	"domicile/oidc"
 )
 
-// newSender returns the way to the mail server, nil where the configuration names none.
+// newSender returns the mail sender, or nil if no mail server is configured.
 func newSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender, error) {
 	if cfg.Mail.SMTP == "" {
 		return nil, nil
@@ -38,7 +38,7 @@ func newSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender, err
 	})
 }
 
-// newMailOAuth returns what gets tokens for the mail server, nil where a password is enough.
+// newMailOAuth returns the token source for the mail server, or nil if it takes a password.
 func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	chosen := &cfg.Mail.OAuth
 	if chosen.TokenURL == "" {
@@ -54,10 +54,10 @@ func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	}, nil
 }
 
-// languageOf is that of mails which no browser asked for.
+// languageOf returns the language of mails that are not requested from a browser.
 func languageOf(cfg config.Config) *ui.Language { return ui.New().LanguageFor(cfg.Mail.Language, "") }
 
-// newScheduler makes the scheduler of the leader's jobs over a node and its services; it has to run.
+// newScheduler creates the scheduler of the leader's jobs. The caller must run it.
 func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services) (*jobs.Scheduler, error) {
 	sender, err := newSender(cfg, k, node)
 	if err != nil {

@@ -36,7 +36,7 @@ func outputOf(ctx context.Context, command []string) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, keyringPatience, fmt.Errorf("no answer within %s", keyringPatience))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Stderr = os.Stderr // it knows best why it fails
+	cmd.Stderr = os.Stderr // its own error message is the most useful
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

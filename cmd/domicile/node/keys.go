@@ -26,7 +26,7 @@ type keys struct {
 	live             *live
 }
 
-// live is what a running node takes over from its files without a restart.
+// live holds the settings that a running node reloads from its files.
 type live struct {
 	operator    atomic.Pointer[[32]byte] // SHA-256 of the operator's token; zero refuses everybody
 	certificate atomic.Pointer[tls.Certificate]
@@ -71,7 +71,7 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 	return k, errors.Join(k.live.loadOperator(cfg), k.live.loadCertificate(cfg), k.live.loadBrand(cfg))
 }
 
-// minOperatorToken keeps out what is no token. It is no longer, because regions run that were founded with a short one.
+// minOperatorToken rejects values that cannot be a token. It is low because existing regions have short tokens.
 const minOperatorToken = 4
 
 func (l *live) loadOperator(cfg config.Config) error {
@@ -122,8 +122,8 @@ func (f pairFiles) load() (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// renewCertificate takes over a public certificate whose files were replaced. While they do not fit together, because only one of them
-// is there yet, the present one stays.
+// renewCertificate loads a public certificate whose files were replaced. While only one of the two files is new, the current
+// certificate stays.
 func (l *live) renewCertificate() {
 	files := l.pair.Load()
 	if files == nil || l.certificate.Load() == nil {
@@ -134,7 +134,7 @@ func (l *live) renewCertificate() {
 	}
 }
 
-// loadBrand reads the logo, and takes it over with what else the operator chose.
+// loadBrand reads the logo, and applies it with the other brand settings.
 func (l *live) loadBrand(cfg config.Config) error {
 	choices := cfg.Brand.Choices()
 	if cfg.Brand.Logo != "" {

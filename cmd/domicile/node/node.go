@@ -25,13 +25,13 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// node is all that a configuration makes. It is assembled first, opened then, and runs at last.
+// node holds everything that is built from a configuration. It is assembled, then opened, then run.
 type node struct {
 	*observability
 	services  *services.Services
 	handler   http.Handler
 	cfg       config.Config
-	latest    config.Config // as it was read last without a fault
+	latest    config.Config // the last valid configuration that was read
 	taken     settings      // what is in force
 	keys      keys
 	cluster   *cluster.Node
@@ -43,8 +43,7 @@ type node struct {
 	ops    *telemetry.Ops
 }
 
-// assemble builds the node, and opens neither network nor disk: whatever is wrong with a configuration shows here. The caller
-// closes it.
+// assemble builds the node without opening network or disk, so it finds every error in a configuration. The caller closes the node.
 func assemble(ctx context.Context, cfg config.Config) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, taken: settingsOf(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
@@ -173,14 +172,14 @@ func digestOf(node *cluster.Node) ledgerDigest {
 	return ledgerDigest{seq, digest}
 }
 
-// By how many percent memory may grow until garbage is collected. Records are many and long-lived, and what a request allocates is little, so the
-// collector may come half as often as by default. While the ledger is read there is hardly any garbage to find.
+// GOGC values. Records are many and long-lived, and requests allocate little, so the collector can run half as often as by default. Loading the
+// ledger creates hardly any garbage.
 const (
 	growth      = 200
 	startGrowth = 500
 )
 
-// tuneMemory leaves the last word to the environment's GOGC.
+// tuneMemory tunes the garbage collector, unless GOGC is set in the environment.
 func tuneMemory(percent int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(percent)
@@ -202,10 +201,9 @@ func listen(cfg config.Config, settings *tls.Config) (net.Listener, error) {
 	return listener, nil
 }
 
-// run serves until ctx ends. Stopping has an order, so that no client sees it: say unready and go on serving for the drain
-// delay; hand leadership over; let requests finish; then stop the node, and the operations listener last, so that an SRE can
-// watch. What was recorded is written at the beginning, while the other nodes of a region that stops as a whole are there, and
-// what came since at the end.
+// run serves until ctx ends. It stops in an order that clients do not notice: report not ready and keep serving for the drain delay;
+// transfer leadership; let requests finish; stop the node; and stop the operations listener last, so that an SRE can watch. Buffered
+// log entries are flushed first, while the other nodes are still up if the whole region stops, and again at the end.
 func (n *node) run(ctx context.Context) error {
 	opsContext, stopOps := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOps()
@@ -264,11 +262,11 @@ func (n *node) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// flushPatience is how long a node that stops waits to write what it recorded: as long as every write waits for a leader, but in
-// all, because the region may not run any more.
+// flushPatience is how long a stopping node waits to flush its buffered log entries. It equals a write's wait for a leader, but is for
+// all of them together, because the region may be down.
 const flushPatience = 5 * time.Second
 
-// flush writes what was recorded for the logs of organizations.
+// flush writes the buffered entries of the organizations' logs.
 func (n *node) flush(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushPatience)
 	defer cancel()

@@ -198,7 +198,7 @@ func (p *place) probe(path string) (int, string) {
 	return answer.StatusCode, string(text)
 }
 
-// What serve refuses, check refuses, with the same words; what serve runs with, check passes, also beside the running node.
+// Check refuses the same configurations as serve, with the same words, and passes the others, also beside the running node.
 func TestCheck_refusesWhatServeRefuses(t *testing.T) {
 	for name, spoil := range map[string]func(*place){
 		"log level of another":   func(p *place) { p.change("domicile.yaml", "level: error", "level: warning") },
@@ -486,7 +486,7 @@ func TestCertificate_expired(t *testing.T) {
 	}
 }
 
-// What people write is read as their editors save it.
+// Files are read as editors save them.
 func TestFiles_asEditorsSaveThem(t *testing.T) {
 	crlf := func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\n"), []byte(" \r\n")) }
 	for name, save := range map[string]func([]byte) []byte{

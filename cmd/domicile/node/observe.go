@@ -23,7 +23,7 @@ type observability struct {
 	output   *telemetry.BufferedWriter
 	registry *prometheus.Registry
 	tracing  *telemetry.Tracing
-	exports  []func(context.Context) error // end what goes to collectors, and send what is left
+	exports  []func(context.Context) error // flush and stop the exporters
 }
 
 func observe(ctx context.Context, cfg config.Config, identity seal.Identity) (*observability, error) {
@@ -57,7 +57,7 @@ func observe(ctx context.Context, cfg config.Config, identity seal.Identity) (*o
 	return o, nil
 }
 
-// exportMetrics sends metrics to a collector, where the configuration names one. All of them have to be registered, and what they measure to run.
+// exportMetrics sends metrics to a collector, if one is configured. All metrics must be registered, and their sources running.
 func (o *observability) exportMetrics(ctx context.Context, endpoint string, identity seal.Identity) error {
 	if endpoint == "" {
 		return nil

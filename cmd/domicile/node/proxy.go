@@ -8,8 +8,8 @@ import (
 	"github.com/pires/go-proxyproto"
 )
 
-// behindBalancer reads who the client is where a trusted balancer on layer 4 says it (the PROXY protocol, v1 and v2). Such a balancer has to say
-// it on each connection, or its clients could; from all others it is no HTTP, and refused.
+// behindBalancer reads the client's address from the PROXY protocol (v1 and v2) of a trusted layer 4 load balancer. The balancer must send the
+// header on every connection, or its clients could forge it. From any other peer, the header is refused as invalid HTTP.
 func behindBalancer(listener net.Listener, trusted []netip.Prefix) net.Listener {
 	return &proxyproto.Listener{Listener: listener, ConnPolicy: func(from proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
 		at, err := netip.ParseAddrPort(from.Upstream.String())

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/mail"
 )
 
-// A region that was restored tells nobody anything until an operator has said that it is the real one. The leader's jobs wait (see
-// jobs.Deps.Quiet); here the ways out are shut for what people ask for meanwhile.
+// A restored region sends nothing until an operator confirms that it is the real one. The leader's jobs wait (see jobs.Deps.Quiet);
+// this file blocks the outgoing calls that requests trigger meanwhile.
 
 var errQuiet = directory.Errorf(directory.KindConflict, "",
 	"this region was restored, and sends nothing until an operator says that it is the real one: domicile quiet end")
@@ -25,7 +25,7 @@ func mailUnlessQuiet(node *cluster.Node, send func(context.Context, mail.Letter)
 	}
 }
 
-// quietPhone is the way to people's telephones.
+// quietPhone sends text messages unless the region is quiet.
 type quietPhone struct {
 	node *cluster.Node
 	next phone.Sender
@@ -39,7 +39,7 @@ func (s quietPhone) Send(ctx context.Context, m phone.Message) error {
 	return s.next.Send(ctx, m)
 }
 
-// unlessQuiet returns the client with its way out shut while the region is quiet.
+// unlessQuiet returns a client that refuses all calls while the region is quiet.
 func unlessQuiet(node *cluster.Node, client *http.Client) *http.Client {
 	shut := *client
 	shut.Transport = quietTransport{node, client.Transport}

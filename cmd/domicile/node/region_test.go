@@ -19,7 +19,7 @@ func TestField_surroundings17_alertsNameTheirCause(t *testing.T) {
 	}
 }
 
-// What is listed among the private networks and never called is refused by --check, with the reason.
+// --check refuses a network in allow_private that stays blocked, and gives the reason.
 func TestField_surroundings19_loopbackIsRefusedWithTheReason(t *testing.T) {
 	for network, refused := range map[string]bool{
 		"127.0.0.1/32": true, "127.0.0.0/8": true, "::1/128": true, "169.254.169.254/32": true, "100.100.100.200/32": true, "fe80::/10": true,

@@ -16,10 +16,10 @@ import (
 	"domicile/internal/textfile"
 )
 
-// errRestart is a change that a running node cannot take over.
+// errRestart marks a change that needs a restart.
 var errRestart = errors.New("it needs a restart")
 
-// settings are the configuration as it was last taken over: the value of each key, and for files what was in them.
+// settings is the configuration in effect: the value of each key, and the contents of the files that keys name.
 type settings map[string]string
 
 const (
@@ -41,7 +41,7 @@ func settingsOf(cfg config.Config) settings {
 	return s
 }
 
-// digestOfFile tells whether a file changed.
+// digestOfFile returns a digest that shows whether a file changed.
 func digestOfFile(path string) string {
 	file, err := os.Open(path)
 	if err != nil {
@@ -64,7 +64,7 @@ func (s settings) differing(other settings) []string {
 	return keys
 }
 
-// reloaded are the settings that a running node takes over, each group as one.
+// reloaded are the settings that a running node reloads, each group as a whole.
 var reloaded = []struct {
 	keys []string
 	take func(*node, config.Config) error
@@ -95,13 +95,13 @@ func (n *node) takeCredentials(fresh config.Config) error {
 	return n.keys.credentials.Refresh()
 }
 
-// reload reads the configuration and the files that it names again, and says in one line of the log what came of it: what a
-// running node can take over it takes over, what is broken stays as it was.
+// reload reads the configuration and its files again, and logs the result in one line. It applies the settings that need no restart,
+// and keeps the old value of invalid ones.
 func (n *node) reload(file string) {
 	var faults []error
 	fresh, err := config.Load(file)
 	if err != nil {
-		faults, fresh = append(faults, err), n.latest // the files that it names may be new all the same
+		faults, fresh = append(faults, err), n.latest // the files that it names may still have changed
 	}
 	n.latest = fresh
 	n.taken[levelKey] = n.level.Level().String() // /debug/loglevel may have changed it

@@ -94,7 +94,7 @@ func volumeOf(dir, mounts string) string {
 	return volume
 }
 
-// savedCalls is the sealed file in which the count of calls outlasts restarts.
+// savedCalls is the sealed file that keeps the counts of calls across restarts.
 type savedCalls struct {
 	Since  time.Time    `json:"since"`
 	Called []api.Called `json:"called"`
@@ -104,7 +104,7 @@ func (n *node) callsFile() (string, *seal.Box) {
 	return filepath.Join(n.cfg.DataDir, "destinations"), n.keys.keyring.Box("destinations", n.keys.credentials.Identity().String())
 }
 
-// loadCalls goes on with the count from before the start. Without it, the report says that counting began now.
+// loadCalls restores the counts from before the start. Without them, the report says that counting began now.
 func (n *node) loadCalls() {
 	file, box := n.callsFile()
 	saved := savedCalls{Since: time.Now().UTC().Truncate(time.Second)}

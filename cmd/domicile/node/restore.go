@@ -24,8 +24,7 @@ func Restore(ctx context.Context, cfg config.Config, backup *os.File, logger *sl
 	return summary, nil
 }
 
-// RestoreData makes the data directory of the configuration's node out of that of a node which survived; see
-// cluster.RestoreData.
+// RestoreData creates the data directory of the configuration's node from that of a surviving node; see cluster.RestoreData.
 func RestoreData(ctx context.Context, cfg config.Config, dir string, agree func(storage.BackupSummary) error, logger *slog.Logger) (storage.BackupSummary, error) {
 	place, err := placeOf(ctx, cfg, logger)
 	if err != nil {

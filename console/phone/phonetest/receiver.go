@@ -13,8 +13,8 @@ import (
 	"domicile/console/phone"
 )
 
-// Receiver returns a handler that hands on messages whose signature is right: Standard Webhooks, of at most five minutes ago. The secret
-// is of seal.RandomText; take must be safe for concurrent use.
+// Receiver returns a handler that passes on messages with a valid Standard Webhooks signature that is at most five minutes old. The
+// secret comes from seal.RandomText; take must be safe for concurrent use.
 func Receiver(secret string, take func(phone.Message)) http.Handler {
 	key, _ := base64.RawURLEncoding.DecodeString(secret)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -15,7 +15,7 @@ import (
 
 const cookieSession = "app_session"
 
-// app is the application. Its sessions live in memory, as a small one's may.
+// app is the application. It keeps its sessions in memory, which is enough for an example.
 type app struct {
 	url      string
 	secret   []byte // signs cookies
@@ -59,7 +59,7 @@ func (a *app) home(w http.ResponseWriter, r *http.Request) {
 	_ = page.Execute(w, map[string]any{"User": u, "Failed": r.URL.Query().Has("error")})
 }
 
-// refused sends somebody whom the region did not sign in to the first page.
+// refused redirects to the front page after the region refused a sign-in.
 func refused(w http.ResponseWriter, r *http.Request, code, _, _ string) {
 	http.Redirect(w, r, "/?error="+url.QueryEscape(code), http.StatusSeeOther)
 }

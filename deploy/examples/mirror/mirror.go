@@ -13,7 +13,7 @@ import (
 
 // mirror has a row for each person, role, group, team, member and connection: the last event about it.
 type mirror struct {
-	Next string                     `json:"next"` // where the feed goes on; "": begin with a snapshot
+	Next string                     `json:"next"` // position in the feed; "": begin with a snapshot
 	Rows map[string]json.RawMessage `json:"rows"` // by ORGANIZATION/KIND/GROUP-TEAM-OR-CONNECTION/PERSON
 }
 
@@ -37,7 +37,7 @@ func (m *mirror) apply(event json.RawMessage) {
 	m.Next = e.ID // only the last line of a snapshot has one
 }
 
-// follow applies what comes next: a page of the feed, or a snapshot, which has one event in each line.
+// follow applies the next page of the feed, or a snapshot, which has one event in each line.
 func (m *mirror) follow() error {
 	path := "/events?wait=30&after=" + m.Next
 	if m.Next == "" {
@@ -89,7 +89,7 @@ func (m *mirror) follow() error {
 	}
 }
 
-// save replaces the file at once: it never has rows without their place in the feed.
+// save replaces the file atomically, so the rows always match their position in the feed.
 func (m *mirror) save() error {
 	text, err := json.Marshal(m)
 	if err != nil {

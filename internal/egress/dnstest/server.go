@@ -15,7 +15,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// Mood is how a server treats questions.
+// Mood is how a server responds to queries.
 type Mood int
 
 // The moods.
@@ -23,8 +23,8 @@ const (
 	Truthful Mood = iota
 	Failing       // SERVFAIL
 	Refusing      // REFUSED
-	Silent        // takes the question and says nothing
-	Garbled       // answers with what is no DNS message
+	Silent        // never responds
+	Garbled       // responds with an invalid DNS message
 )
 
 // Server answers questions for TXT records and addresses.
@@ -48,7 +48,7 @@ type host struct {
 	asked   map[dnsmessage.Type]int // questions by type, A or AAAA
 }
 
-// next returns the addresses of a type that a look-up is told.
+// next returns the addresses of a type for the next lookup.
 func (h *host) next(kind dnsmessage.Type) []netip.Addr {
 	turn := min(h.asked[kind], len(h.answers)-1)
 	h.asked[kind]++
@@ -109,7 +109,7 @@ func (s *Server) Resolver() *net.Resolver {
 	}}
 }
 
-// Set gives a name its TXT records; each one is cut into strings of at most 255 bytes. None takes them away.
+// Set sets a name's TXT records, each split into strings of at most 255 bytes. Without records, it removes them.
 func (s *Server) Set(name string, records ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,8 +130,8 @@ func (s *Server) SetStrings(name string, texts ...string) {
 	s.records[name] = [][]string{texts}
 }
 
-// SetAddresses gives a name addresses: those of the first answer to the first look-up, which is a question for A and one for
-// AAAA, those of the second to the second, and those of the last to all after it.
+// SetAddresses sets a name's addresses for successive lookups, each of which is one A and one AAAA query. The last answer is repeated
+// for all further lookups.
 func (s *Server) SetAddresses(name string, answers ...[]netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Loopback is an egress.Config.Last that connects to loopback only. Another address that the guard lets through fails the test, but
-// for the public ones that the test expects: nobody is there.
+// Loopback is an egress.Config.Last that connects to loopback only. Any other address that the guard lets through fails the test,
+// except for the public ones that the test expects, which are treated as unreachable.
 func Loopback(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {

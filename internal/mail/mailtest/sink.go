@@ -37,9 +37,9 @@ type Letter struct {
 
 // Sink is the memory behind the server. The zero value takes everything from everybody.
 type Sink struct {
-	// Login, if set, must find name and password good before a letter is taken; it is set before the server runs.
+	// Login, if set, must accept name and password before a letter is accepted. Set it before the server runs.
 	Login func(username, password string) bool
-	// Token, if set, must find name and access token good before a letter is taken, by XOAUTH2; it is set before the server runs.
+	// Token, if set, must accept name and access token (XOAUTH2) before a letter is accepted. Set it before the server runs.
 	Token func(username, token string) bool
 	// Refuse, if set, gives the answer to a recipient, nil to take the letter; it is set before the server runs. It must be
 	// safe for concurrent use.
@@ -74,7 +74,7 @@ func (s *Sink) Letters() []Letter {
 	return slices.Clone(s.letters)
 }
 
-// Add puts in what came another way.
+// Add stores a letter that did not arrive by SMTP.
 func (s *Sink) Add(l Letter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,10 +1,10 @@
 package texttest
 
-// Refused stands for the meaning of a text that has none.
+// Refused is the expected result for an invalid text.
 const Refused = "(refused)"
 
-// Spellings has, for each kind, what people give and what they mean. Between several that stand in one text is " | ": where one is wanted,
-// those are refused.
+// Spellings has, for each kind, inputs and their expected results. " | " separates several results of one input; such an input is refused
+// where a single value is expected.
 var Spellings = map[string]map[string]string{
 	"domain": {
 		`"hopper.example, b.example"`: "hopper.example | b.example",

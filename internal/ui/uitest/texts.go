@@ -16,7 +16,7 @@ import (
 // forPeople are the texts that people read: they begin with a capital letter or a value, unlike names and addresses.
 var forPeople = regexp.MustCompile(`^(%[sd] |\{[a-z]+\} |[A-Z][a-z])`)
 
-// Translated wants every text of the files that match a pattern in every language, tests apart.
+// Translated checks that every text in the non-test files that match a pattern is translated into every language.
 func Translated(t *testing.T, pattern string) {
 	t.Helper()
 	found := 0
@@ -34,7 +34,7 @@ func Translated(t *testing.T, pattern string) {
 	}
 }
 
-// Inspect visits the Go files that match the patterns, tests apart, as ast.Inspect does.
+// Inspect visits the non-test Go files that match the patterns, as ast.Inspect does.
 func Inspect(t *testing.T, visit func(n ast.Node, at token.Position) bool, patterns ...string) {
 	t.Helper()
 	files := token.NewFileSet()
@@ -56,7 +56,7 @@ func Inspect(t *testing.T, visit func(n ast.Node, at token.Position) bool, patte
 	}
 }
 
-// InEveryLanguage wants a text in every language; at is where it stands.
+// InEveryLanguage checks that a text is translated into every language; at is its location.
 func InEveryLanguage(t *testing.T, at token.Position, text string) {
 	t.Helper()
 	for _, l := range ui.New().Languages()[1:] {

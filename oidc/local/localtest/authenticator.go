@@ -18,8 +18,8 @@ import (
 type Authenticator struct {
 	Origin     string // of the page that asks
 	Domain     string // that passkeys are made and used for, whatever the page says
-	Unverified bool   // the person did not show who they are
-	Counter    uint32 // signature counter of the next answer; 0 as of passkeys that are synchronised
+	Unverified bool   // the user was not verified
+	Counter    uint32 // signature counter of the next response; 0 for synchronised passkeys
 
 	passkeys []*passkey
 }

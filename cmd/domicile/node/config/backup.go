@@ -17,7 +17,8 @@ type Backup struct {
 	S3    S3            `yaml:"s3,omitempty"` // Required with a bucket
 }
 
-// Keep says how long backups stay: all of some hours, and one of each of some days and weeks. All zero: 48 hours, 30 days and 12 weeks.
+// Keep is the retention: all backups of the last hours, and one for each of the last days and weeks. All zero: 48 hours, 30 days and 12
+// weeks.
 type Keep struct {
 	Hours int `yaml:"hours"`
 	Days  int `yaml:"days"`
@@ -27,10 +28,10 @@ type Keep struct {
 // S3 is the service that has the bucket.
 type S3 struct {
 	Endpoint      string         `yaml:"endpoint"`        // https URL. Required
-	Location      string         `yaml:"location"`        // as the service calls its region. Empty: it is asked
+	Location      string         `yaml:"location"`        // the service's name for its region. Empty: detected
 	AccessKey     string         `yaml:"access_key"`      // Required
 	SecretKeyFile string         `yaml:"secret_key_file"` // Required
-	AllowPrivate  []netip.Prefix `yaml:"allow_private"`   // networks that the service lives in. Empty: public addresses only
+	AllowPrivate  []netip.Prefix `yaml:"allow_private"`   // private networks of the service. Empty: public addresses only
 }
 
 // Bucket returns the bucket and the prefix of its names; ok is false for a directory.

@@ -46,7 +46,7 @@ type Config struct {
 	OpsListen string `yaml:"ops_listen"`
 	// TrustedProxies are networks of proxies and balancers that may say which client a request comes from. Empty: none.
 	TrustedProxies []netip.Prefix `yaml:"trusted_proxies"`
-	// ClientHeader is the header in which trusted proxies say it; no other counts. Empty: "X-Forwarded-For".
+	// ClientHeader is the only header from which the client's address is read. Empty: "X-Forwarded-For".
 	ClientHeader string `yaml:"client_header,omitempty"`
 	// ProxyProtocol is for balancers on layer 4: trusted ones begin each connection with the PROXY protocol, v1 or v2.
 	ProxyProtocol bool `yaml:"proxy_protocol,omitempty"`
@@ -58,31 +58,30 @@ type Config struct {
 	OperatorTokenFile string `yaml:"operator_token_file"`
 	// Peer is the link between the nodes of the region.
 	Peer Peer `yaml:"peer"`
-	// IdP bounds the calls to the organizations' identity providers.
+	// IdP restricts the calls to the organizations' identity providers.
 	IdP IdP `yaml:"idp"`
-	// Applications bounds the calls to the operator's own applications, which are told when a session ended.
+	// Applications restricts the calls to the operator's own applications, which are told when a session ended.
 	Applications Applications `yaml:"applications,omitempty"`
-	// DNS sets who is asked whether organizations own their domains.
+	// DNS sets the resolvers that verify domains.
 	DNS DNS `yaml:"dns,omitempty"`
 	// Mail sets which mail server takes the mails to owners of organizations and to operators.
 	Mail Mail `yaml:"mail"`
-	// Brand sets how the product shows itself on pages and in mails.
+	// Brand sets the product's name, logo and color on pages and in mails.
 	Brand Brand `yaml:"brand,omitempty"`
-	// Phone sets who takes codes to people's telephones.
+	// Phone sets the service that sends codes by text message.
 	Phone Phone `yaml:"phone,omitempty"`
-	// Backup sets where backups go by themselves.
+	// Backup configures scheduled backups.
 	Backup Backup `yaml:"backup,omitempty"`
 	// Log sets what goes to standard error.
 	Log Log `yaml:"log"`
 	// Traces sets where spans go.
 	Traces Traces `yaml:"traces"`
-	// Metrics sets who is sent metrics, besides those who read /metrics.
+	// Metrics sets a collector for metrics, in addition to /metrics.
 	Metrics Metrics `yaml:"metrics,omitempty"`
-	// DrainDelay is how long a stopping node goes on serving after it has said that it is not ready, so that balancers
-	// notice. Zero: 5s.
+	// DrainDelay is how long a stopping node keeps serving after it reports not ready, so that load balancers notice. Zero: 5s.
 	DrainDelay time.Duration `yaml:"drain_delay"`
-	// Dev loosens what a laptop needs loosened: plain-http cookies, providers on loopback. Never for production; a node in
-	// dev mode refuses to listen on anything but loopback.
+	// Dev relaxes checks for a laptop: plain-http cookies, providers on loopback. Never for production; a node in dev mode refuses to
+	// listen on anything but loopback.
 	Dev bool `yaml:"dev"`
 }
 
@@ -99,18 +98,18 @@ type Peer struct {
 	Listen          string   `yaml:"listen"`           // Empty: "0.0.0.0:7946"
 	Advertise       string   `yaml:"advertise"`        // host:port that the other nodes dial. Required.
 	Seeds           []string `yaml:"seeds"`            // host:port of some nodes of the region, this one allowed
-	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of nodes that found a new region together; 0: only join
+	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of nodes that create a new region together; 0: only join
 	CertificateFile string   `yaml:"certificate_file"` // from domicile pki node. Required.
 	KeyFile         string   `yaml:"key_file"`         // Required.
 	CAFile          string   `yaml:"ca_file"`          // the region's CA. Required.
 }
 
-// IdP bounds the calls to identity providers. Special-use addresses are refused unless listed.
+// IdP restricts the calls to identity providers. Special-use addresses are refused unless listed.
 type IdP struct {
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // networks of self-hosted providers. Empty: none
 }
 
-// DNS sets which resolvers look for the proofs of domains. All of them are asked, and have to agree.
+// DNS sets the resolvers that verify domains. All of them are asked, and have to agree.
 type DNS struct {
 	Servers []string `yaml:"servers"` // host:port, at most 8. Empty: the system's, as one
 }
@@ -128,14 +127,14 @@ func (d *DNS) validate(fault func(format string, args ...any)) {
 	}
 }
 
-// Applications bounds the calls to the operator's own applications. Special-use addresses are refused unless listed.
+// Applications restricts the calls to the operator's own applications. Special-use addresses are refused unless listed.
 type Applications struct {
-	AllowPrivate []netip.Prefix `yaml:"allow_private"` // networks that they live in. Empty: none
+	AllowPrivate []netip.Prefix `yaml:"allow_private"` // their private networks. Empty: none
 	AllowPorts   []uint16       `yaml:"allow_ports"`   // besides 443
 }
 
-// Mail is the region's way to people: to the owners of organizations, for example when their directory sync fails, and to the
-// operators. The same on every node: the leader sends notices, every node codes for sign-in.
+// Mail configures the mails to owners, for example when directory sync fails, and to operators. It must be the same on every node: the
+// leader sends notices, and every node sends sign-in codes.
 type Mail struct {
 	SMTP         string    `yaml:"smtp"`          // host:port of the mail server. Empty: no mail is sent
 	TLS          string    `yaml:"tls"`           // starttls, implicit or none. Empty: starttls
@@ -143,9 +142,9 @@ type Mail struct {
 	Username     string    `yaml:"username"`      // Empty: no authentication
 	PasswordFile string    `yaml:"password_file"` // goes with username, unless oauth does
 	OAuth        MailOAuth `yaml:"oauth,omitempty"`
-	Language     string    `yaml:"language,omitempty"` // of mails that no browser asked for: en or de. Empty: en
-	// Operators are the addresses of those who review connection requests; they hear of each that is submitted. At most 20.
-	// Empty: nobody does.
+	Language     string    `yaml:"language,omitempty"` // of mails that are not requested from a browser: en or de. Empty: en
+	// Operators are the addresses of the people who review connection requests; they get a mail for each one. At most 20. Empty: no
+	// such mails.
 	Operators []string `yaml:"operators,omitempty"`
 }
 
@@ -160,7 +159,7 @@ type MailOAuth struct {
 	AllowPrivate     []netip.Prefix `yaml:"allow_private"`      // networks that token_url may lead to. Empty: public addresses only
 }
 
-// Brand is how the product shows itself to people. The same on every node.
+// Brand is the product's name, logo and color. The same on every node.
 type Brand struct {
 	Name       string `yaml:"name"`        // Empty: Domicile
 	Logo       string `yaml:"logo"`        // path of an SVG, PNG or JPEG file, at most 256 KiB. Empty: Domicile's
@@ -170,16 +169,15 @@ type Brand struct {
 
 // Choices returns what the file says, without the logo.
 func (b *Brand) Choices() ui.Choices {
-	color, _ := text.Color(b.Color) // of what is none, ui.NewBrand says so
+	color, _ := text.Color(b.Color) // ui.NewBrand reports an invalid color
 	return ui.Choices{Name: b.Name, Color: cmp.Or(color, b.Color), Support: b.SupportURL}
 }
 
-// Phone is the region's way to people's telephones, by a service of the operator's that takes a POST for each code. The same on every
-// node.
+// Phone configures the operator's text message service, which gets a POST for each code. The same on every node.
 type Phone struct {
 	Webhook      string         `yaml:"webhook"`       // https URL. Empty: no codes are sent
 	SecretFile   string         `yaml:"secret_file"`   // base64, signs what is sent. Required with webhook
-	AllowPrivate []netip.Prefix `yaml:"allow_private"` // networks that the service lives in. Empty: none
+	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service. Empty: none
 }
 
 func (p *Phone) validate(dev bool, fault func(format string, args ...any)) {
@@ -254,7 +252,7 @@ func decode(raw []byte) (Config, error) {
 	return c, nil
 }
 
-// complete gives zero values their meaning.
+// complete fills in the defaults.
 func (c *Config) complete() {
 	setDefault(&c.Listen, "127.0.0.1:8080")
 	setDefault(&c.OpsListen, "127.0.0.1:9080")
@@ -279,7 +277,7 @@ func setDefault(field *string, value string) {
 	}
 }
 
-// validate returns every fault at once, a line each.
+// validate returns all errors at once, one per line.
 func (c *Config) validate() error {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
@@ -359,7 +357,7 @@ func (c *Config) validate() error {
 
 const headerCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
-// validateAddresses looks at what is listened on and dialled.
+// validateAddresses checks the addresses to listen on and to dial.
 func (c *Config) validateAddresses(fault func(format string, args ...any)) {
 	for _, listen := range []struct{ key, address string }{{"listen", c.Listen}, {"ops_listen", c.OpsListen}} {
 		address, err := netip.ParseAddrPort(listen.address)
@@ -393,19 +391,19 @@ func (c *Config) validateAddresses(fault func(format string, args ...any)) {
 	}
 }
 
-// isPort asks as those do who listen and dial: a port may have a name.
+// isPort follows the rules for listening and dialling: a port may be a service name.
 func isPort(port string) bool {
 	_, err := net.LookupPort("tcp", port)
 	return err == nil && port != ""
 }
 
-// meet reports whether two listeners would be in each other's way.
+// meet reports whether two listeners would conflict.
 func meet(one, other string) bool {
 	a, b := bound(one), bound(other)
 	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
 }
 
-// bound is what a listener binds: without a host every address, and a port may have a name. A host's name stays unknown.
+// bound returns what a listener binds: all addresses if there is no host. It resolves port names, but not host names.
 func bound(address string) netip.AddrPort {
 	host, port, _ := net.SplitHostPort(address)
 	number, _ := net.LookupPort("tcp", port)

@@ -42,27 +42,27 @@ type Ledger interface {
 	state.Viewer
 }
 
-// Parts is what services are made of. All fields are required but those that say what is without them.
+// Parts are the dependencies of the services. All fields are required, unless their comment describes nil.
 type Parts struct {
 	Ledger   Ledger
 	Operator console.Operator
 	Keyring  *seal.Keyring
 	Identity seal.Identity
 	Region   directory.Region   // this one
-	Regions  []directory.Region // all that people may choose
+	Regions  []directory.Region // all regions that people can choose
 
-	Providers    *egress.Client                           // the way to identity providers
-	SignIn       *http.Client                             // that of sign-ins; nil: Providers
-	Applications *http.Client                             // the way to the operator's applications
+	Providers    *egress.Client                           // the client for identity providers
+	SignIn       *http.Client                             // the client for sign-ins; nil: Providers
+	Applications *http.Client                             // the client for the operator's applications
 	DNS          *egress.Resolver                         // nil: the system's servers
-	Mail         func(context.Context, mail.Letter) error // nil: the region mails nobody
+	Mail         func(context.Context, mail.Letter) error // nil: the region sends no mails
 	Brand        func() *ui.Brand                         // nil: Domicile
-	Language     *ui.Language                             // of mails that no browser asked for; nil: English
+	Language     *ui.Language                             // of mails that are not requested from a browser; nil: English
 	Phone        phone.Sender                             // nil: the region sends no codes to telephones
 	Try          access.Try                               // the console's dry runs; nil: fsm.DryRun
 	Backups      *backup.Store                            // nil: the region keeps none
 
-	OperatorToken  func() [32]byte // its hash; nil: none is good
+	OperatorToken  func() [32]byte // its hash; nil: no token is valid
 	TrustedProxies []netip.Prefix
 	ClientHeader   string
 	Ready          func() error // nil: always
@@ -74,14 +74,14 @@ type Parts struct {
 	Tracing  *telemetry.Tracing
 }
 
-// Services are those of one node. The recorder and the sign-in have to run.
+// Services are the services of one node. The caller must run the recorder and the sign-in service.
 type Services struct {
 	Recorder *synclog.Recorder
 	SignIn   *oidc.Service
 	Console  *console.Service
 	Apps     *apps.Service
 	Local    *local.Service
-	HTTP     httpapi.Deps // of the handler before all of them
+	HTTP     httpapi.Deps // for the handler in front of all services
 }
 
 // New makes the services.
@@ -136,7 +136,7 @@ func New(p Parts) (*Services, error) {
 	return s, nil
 }
 
-// whoFor lets the provider for applications ask the sign-in who is signed in.
+// whoFor lets the OpenID provider for applications look up the signed-in person.
 func whoFor(signIn *oidc.Service) func(context.Context, string) (apps.Who, error) {
 	return func(ctx context.Context, cookie string) (apps.Who, error) {
 		who, err := signIn.Resolve(ctx, cookie)

@@ -28,8 +28,8 @@ func Regions() []directory.Region {
 	}
 }
 
-// Parts returns what one node's services are made of: it reaches loopback alone, asks this name server for proofs of domains, and mails
-// nobody. A test changes what it is about.
+// Parts returns the dependencies of one node's services: they reach only loopback, verify domains with this name server, and send no
+// mails. A test overrides the parts that it needs.
 func Parts(t testing.TB, ledger *fsmtest.Ledger, names *dnstest.Server) services.Parts {
 	t.Helper()
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: []string{names.Address}})
