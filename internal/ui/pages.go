@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"mime"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -95,13 +96,33 @@ func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	for folder, shared := range layouts {
 		layout := template.New(path.Base(shared[0])).Funcs(functions)
 		for _, file := range shared {
-			template.Must(layout.ParseFS(templates, "templates/"+file))
+			parse(layout, "templates/"+file, l)
 		}
 		for _, file := range must(fs.Glob(templates, path.Join("templates", folder, "*.html"))) {
-			byFile[strings.TrimPrefix(file, "templates/")] = template.Must(template.Must(layout.Clone()).ParseFS(templates, file))
+			byFile[strings.TrimPrefix(file, "templates/")] = parse(template.Must(layout.Clone()), file, l)
 		}
 	}
 	return byFile
+}
+
+// fixedText is a text without values, such as {{t "Active"}}.
+var fixedText = regexp.MustCompile(`\{\{t "([^"\\]*)"\}\}`)
+
+// parse adds a file to a set of templates. Fixed texts that need no escaping are translated now: each call of a function costs a
+// microsecond, and lists have hundreds.
+func parse(set *template.Template, file string, l *Language) *template.Template {
+	source := fixedText.ReplaceAllStringFunc(string(must(templates.ReadFile(file))), func(action string) string {
+		if text := l.Text(fixedText.FindStringSubmatch(action)[1]); !strings.ContainsAny(text, `<>&"'+{}`) {
+			return text
+		}
+		return action
+	})
+	into := set
+	if name := path.Base(file); name != set.Name() {
+		into = set.New(name)
+	}
+	template.Must(into.Parse(source))
+	return set
 }
 
 func (p *Pages) readAssets() {
