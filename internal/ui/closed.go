@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"bytes"
 	"net/url"
 	"slices"
 	"strings"
@@ -24,32 +23,24 @@ func (c *Console) unlink(page []byte) []byte {
 	if c.Closed == nil {
 		return page
 	}
-	z := html.NewTokenizer(bytes.NewReader(page))
 	out := make([]byte, 0, len(page))
 	closed, dropped := false, false
-	for at := 0; ; {
-		kind := z.Next()
-		if kind == html.ErrorToken {
-			return out
-		}
-		raw := page[at : at+len(z.Raw())]
-		at += len(raw)
-		if kind == html.StartTagToken || kind == html.EndTagToken {
-			link := partOf(z, kind, raw)
-			switch {
-			case link.tag == "a" && kind == html.StartTagToken && !c.Opens(link.get("href")):
-				closed, dropped = true, slices.Contains(strings.Fields(link.get("class")), "button")
-				raw = []byte("<span>")
-			case link.tag == "a" && kind == html.EndTagToken && closed:
-				closed, raw = false, []byte("</span>")
-				if dropped {
-					dropped = false
-					continue
-				}
+	for _, p := range split(page, "a") {
+		raw := p.raw
+		switch {
+		case p.kind == html.StartTagToken && !c.Opens(p.get("href")):
+			closed, dropped = true, slices.Contains(strings.Fields(p.get("class")), "button")
+			raw = []byte("<span>")
+		case p.kind == html.EndTagToken && closed:
+			closed, raw = false, []byte("</span>")
+			if dropped {
+				dropped = false
+				continue
 			}
 		}
 		if !dropped {
 			out = append(out, raw...)
 		}
 	}
+	return out
 }

@@ -55,20 +55,6 @@ func unfold(page []byte, folds []int) []byte {
 	return page
 }
 
-// set gives a tag an attribute.
-func (p *part) set(name, value string) {
-	p.drop(name)
-	p.attr = append(p.attr, html.Attribute{Key: name, Val: value})
-	p.write()
-}
-
-func (p *part) drop(name string) {
-	p.attr = slices.DeleteFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
-	p.write()
-}
-
-func (p *part) write() { p.raw = []byte(html.Token{Type: p.kind, Data: p.tag, Attr: p.attr}.String()) }
-
 // fill restores the typed input in the fields.
 func (f *Form) fill(typed url.Values) {
 	taken := make(map[string]int) // of several fields of a name, how many are filled

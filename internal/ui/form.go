@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
@@ -28,39 +27,6 @@ const (
 	fieldWas  = "_was"  // a digest of each field's value when the form was shown
 	FieldKept = "_kept" // a secret that was typed into a refused form: the name of its field, a space, and the result of Console.Keep
 )
-
-// part is a piece of markup: a tag, or what stands between two.
-type part struct {
-	raw  []byte
-	kind html.TokenType
-	tag  string // empty for tags that are not of interest
-	attr []html.Attribute
-}
-
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
-// text returns what a browser shows of a part that is no tag.
-func (p *part) text() string {
-	return html.UnescapeString(lineEnds.Replace(string(p.raw)))
-}
-
-func (p *part) get(name string) string {
-	value, _ := p.lookUp(name)
-	return value
-}
-
-func (p *part) has(name string) bool {
-	_, ok := p.lookUp(name)
-	return ok
-}
-
-func (p *part) lookUp(name string) (string, bool) {
-	at := slices.IndexFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
-	if at < 0 {
-		return "", false
-	}
-	return p.attr[at].Val, true
-}
 
 // control is an element of a form field: an input, a select or a textarea.
 type control struct {
@@ -239,80 +205,25 @@ func (f *Form) Merge(sent url.Values) (untouched, both []string) {
 func eachForm(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var folds []int
-	for {
-		at := nextMark(page)
-		out, page = append(out, page[:at]...), page[at:]
-		if len(page) == 0 {
-			return out
-		}
-		z := html.NewTokenizer(bytes.NewReader(page))
-		next := partOf(z, z.Next(), page)
+	for parts := split(page, "button", "details", "form", "input", "label", "option", "select", "textarea"); len(parts) > 0; {
+		next, length := &parts[0], 1
 		switch {
 		case next.tag == "form" && next.get("method") == "post" && (!next.has("action") || next.has("data-rows")):
-			form := &Form{about: url.Values{}, buttons: url.Values{}}
-			page = page[form.take(z, next, page):]
+			for length < len(parts) && (parts[length-1].tag != "form" || parts[length-1].kind != html.EndTagToken) {
+				length++
+			}
+			form := &Form{parts: parts[:length:length], about: url.Values{}, buttons: url.Values{}}
 			form.read()
-			out = change(form, out, folds)
+			out, parts = change(form, out, folds), parts[length:]
 			continue
 		case next.tag == "details" && next.kind == html.StartTagToken:
 			folds = append(folds, len(out))
 		case next.tag == "details" && len(folds) > 0:
 			folds = folds[:len(folds)-1]
 		}
-		out, page = append(out, next.raw...), page[len(next.raw):]
+		out, parts = append(out, next.raw...), parts[1:]
 	}
-}
-
-// nextMark returns the position of the next tag that eachForm has to inspect; it skips most of a page.
-func nextMark(page []byte) int {
-	for at := 0; ; at++ {
-		tag := bytes.IndexByte(page[at:], '<')
-		if tag < 0 {
-			return len(page)
-		}
-		at += tag
-		for _, name := range [...]string{"form", "details", "/details"} {
-			if rest := page[at+1:]; len(rest) > len(name) && string(rest[:len(name)]) == name {
-				return at
-			}
-		}
-	}
-}
-
-// take takes the parts of a form from its first to its last one, and returns how long they are.
-func (f *Form) take(z *html.Tokenizer, next part, page []byte) (length int) {
-	markup, _, _ := bytes.Cut(page, []byte("</form>"))
-	f.parts = make([]part, 0, 2*bytes.Count(markup, []byte("<"))+1) // a tag, and text behind it
-	for {
-		f.parts = append(f.parts, next)
-		length += len(next.raw)
-		if next.kind == html.ErrorToken || next.kind == html.EndTagToken && next.tag == "form" {
-			return length
-		}
-		next = partOf(z, z.Next(), page[length:])
-	}
-}
-
-// asked are the tags of interest. Tables are full of others.
-var asked = []string{"a", "button", "details", "form", "input", "label", "option", "select", "textarea"}
-
-// partOf returns the newest token, which a text begins with.
-func partOf(z *html.Tokenizer, kind html.TokenType, text []byte) part {
-	p := part{raw: text[:len(z.Raw())], kind: kind}
-	if kind != html.StartTagToken && kind != html.SelfClosingTagToken && kind != html.EndTagToken {
-		return p
-	}
-	name, more := z.TagName()
-	at := slices.IndexFunc(asked, func(tag string) bool { return tag == string(name) })
-	if at < 0 {
-		return p
-	}
-	for p.tag = asked[at]; more; {
-		var key, value []byte
-		key, value, more = z.TagAttr()
-		p.attr = append(p.attr, html.Attribute{Key: string(key), Val: string(value)})
-	}
-	return p
+	return out
 }
 
 // read finds the fields of the form.

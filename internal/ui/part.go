@@ -1,0 +1,108 @@
+package ui
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/html"
+)
+
+// part is a piece of markup: a tag that was asked for, or what stands between two of them.
+type part struct {
+	raw  []byte
+	kind html.TokenType // html.TextToken between tags
+	tag  string
+	attr []html.Attribute
+}
+
+// split cuts a page at some tags. Only these are parsed: tables are full of others. Templates escape < and > in texts and attributes, so
+// each one in a page belongs to a tag.
+func split(page []byte, tags ...string) []part {
+	var parts []part
+	var asked []byte
+	for len(page) > 0 {
+		begin, end, tag := nextTag(page, tags)
+		if begin > 0 {
+			parts = append(parts, part{raw: page[:begin], kind: html.TextToken})
+		}
+		if tag != "" {
+			parts, asked = append(parts, part{raw: page[begin:end], tag: tag}), append(asked, page[begin:end]...)
+		}
+		page = page[end:]
+	}
+	z := html.NewTokenizer(bytes.NewReader(asked))
+	for i := range parts {
+		if p := &parts[i]; p.tag != "" {
+			p.kind = z.Next()
+			for _, more := z.TagName(); more; {
+				var key, value []byte
+				key, value, more = z.TagAttr()
+				p.attr = append(p.attr, html.Attribute{Key: string(key), Val: string(value)})
+			}
+		}
+	}
+	return parts
+}
+
+// nextTag finds the first of some tags, or of their end tags. Without one it returns the end of the page.
+func nextTag(page []byte, tags []string) (begin, end int, tag string) {
+	for {
+		open, length := bytes.IndexByte(page[end:], '<'), -1
+		if begin = end + open; open >= 0 {
+			length = bytes.IndexByte(page[begin:], '>')
+		}
+		if length < 0 {
+			return len(page), len(page), ""
+		}
+		end = begin + length + 1
+		name := bytes.TrimPrefix(page[begin+1:end], []byte("/"))
+		name = name[:slices.IndexFunc(name, func(c byte) bool { return c <= ' ' || c == '/' || c == '>' })]
+		if at := slices.IndexFunc(tags, func(tag string) bool { return tag == string(name) }); at >= 0 {
+			return begin, end, tags[at]
+		}
+	}
+}
+
+var (
+	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+	anyTag   = regexp.MustCompile(`<[^>]*>`)
+)
+
+// text returns what a browser shows of a part that is no tag.
+func (p *part) text() string {
+	return html.UnescapeString(lineEnds.Replace(anyTag.ReplaceAllString(string(p.raw), "")))
+}
+
+func (p *part) get(name string) string {
+	value, _ := p.lookUp(name)
+	return value
+}
+
+func (p *part) has(name string) bool {
+	_, ok := p.lookUp(name)
+	return ok
+}
+
+func (p *part) lookUp(name string) (string, bool) {
+	at := slices.IndexFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
+	if at < 0 {
+		return "", false
+	}
+	return p.attr[at].Val, true
+}
+
+// set gives a tag an attribute.
+func (p *part) set(name, value string) {
+	p.drop(name)
+	p.attr = append(p.attr, html.Attribute{Key: name, Val: value})
+	p.write()
+}
+
+func (p *part) drop(name string) {
+	p.attr = slices.DeleteFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
+	p.write()
+}
+
+func (p *part) write() { p.raw = []byte(html.Token{Type: p.kind, Data: p.tag, Attr: p.attr}.String()) }
