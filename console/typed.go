@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/base64"
 	"encoding/binary"
 	"strings"
 	"time"
@@ -14,14 +13,13 @@ const keptFor = time.Hour
 // name the visitor, the page and the field, it can be opened.
 func (s *Service) KeepTyped(secret string, about ...string) string {
 	end := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(keptFor).Unix())) //nolint:gosec // after 1970
-	return base64.RawURLEncoding.EncodeToString(s.typed.Seal(nil, append(end, secret...), aboutOf(about)))
+	return s.typed.SealText(append(end, secret...), aboutOf(about))
 }
 
 // TypedBefore opens what KeepTyped made; empty: it is over, or was made for something else.
 func (s *Service) TypedBefore(kept string, about ...string) string {
-	sealed, malformed := base64.RawURLEncoding.DecodeString(kept)
-	text, err := s.typed.Open(nil, sealed, aboutOf(about))
-	if malformed != nil || err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) { //nolint:gosec // after 1970
+	text, err := s.typed.OpenText(kept, aboutOf(about))
+	if err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) { //nolint:gosec // after 1970
 		return ""
 	}
 	return string(text[8:])

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/binary"
 	"slices"
 	"strings"
@@ -47,9 +46,8 @@ func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Ca
 	if len(cookie) > maxKeyText {
 		return api.Caller{}, notAKey()
 	}
-	sealed, malformed := base64.RawURLEncoding.DecodeString(cookie)
-	visit, err := s.cookies.Open(nil, sealed, nil)
-	if malformed != nil || err != nil || len(visit) != len(directory.Hash{})+8 {
+	visit, err := s.cookies.OpenText(cookie, nil)
+	if err != nil || len(visit) != len(directory.Hash{})+8 {
 		return api.Caller{}, notAKey()
 	}
 	end := binary.BigEndian.Uint64(visit[len(directory.Hash{}):])
@@ -171,5 +169,5 @@ func (s *Service) Enter(ctx context.Context, secret string) (link Link, cookie s
 		end = key.Expires.UTC()
 	}
 	visit := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(end.Unix())) //nolint:gosec // after 1970
-	return link, base64.RawURLEncoding.EncodeToString(s.cookies.Seal(nil, visit, nil)), end.Sub(now), nil
+	return link, s.cookies.SealText(visit, nil), end.Sub(now), nil
 }

@@ -1,8 +1,6 @@
 package oidc
 
 import (
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -33,25 +31,13 @@ var statePlace = []byte("state")
 
 // sealState creates a state that cannot be guessed: each sealed text has a random nonce and its own tag.
 func (s *Service) sealState(state loginState) (string, error) {
-	plain, err := json.Marshal(state)
-	if err != nil {
-		return "", err
-	}
-	return base64.RawURLEncoding.EncodeToString(s.box.Seal(nil, plain, statePlace)), nil
+	return s.box.SealJSON(state, statePlace)
 }
 
 // openState reads the state of a sign-in of this region, however old it is.
-func (s *Service) openState(text string) (loginState, bool) {
-	var state loginState
-	if len(text) > maxState {
-		return state, false
-	}
-	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil {
-		return state, false
-	}
-	plain, err := s.box.Open(nil, sealed, statePlace)
-	return state, err == nil && json.Unmarshal(plain, &state) == nil
+func (s *Service) openState(text string) (state loginState, ok bool) {
+	err := s.box.OpenJSON(text, maxState, statePlace, &state)
+	return state, err == nil
 }
 
 // repeat adds the information in a callback's state to a refusal: the person's destination and, if a retry would help, that retry.

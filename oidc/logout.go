@@ -3,7 +3,6 @@ package oidc
 import (
 	"context"
 	"crypto/subtle"
-	"encoding/base64"
 	"log/slog"
 	"net/url"
 	"strings"
@@ -110,7 +109,7 @@ func (s *Service) sealHint(session directory.SessionID, issuer, token string) st
 	if token == "" {
 		return ""
 	}
-	value := base64.RawURLEncoding.EncodeToString(s.hints.Seal(nil, []byte(token), s.hintPlace(session, issuer)))
+	value := s.hints.SealText([]byte(token), s.hintPlace(session, issuer))
 	if len(value) > maxSealedHint {
 		return ""
 	}
@@ -121,11 +120,7 @@ func (s *Service) openHint(session directory.SessionID, issuer, value string) (s
 	if value == "" || len(value) > maxSealedHint {
 		return "", false
 	}
-	sealed, err := base64.RawURLEncoding.DecodeString(value)
-	if err != nil {
-		return "", false
-	}
-	token, err := s.hints.Open(nil, sealed, s.hintPlace(session, issuer))
+	token, err := s.hints.OpenText(value, s.hintPlace(session, issuer))
 	return string(token), err == nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -67,30 +66,18 @@ func (s *Service) transactionCookie(state string) string {
 
 // sealTransaction encrypts the transaction for the cookie of this name.
 func (s *Service) sealTransaction(name string, t *transaction) (string, error) {
-	plain, err := json.Marshal(t)
-	if err != nil {
-		return "", err
-	}
-	return base64.RawURLEncoding.EncodeToString(s.box.Seal(nil, plain, []byte(name))), nil
+	return s.box.SealJSON(t, []byte(name))
 }
 
 var errTransaction = errors.New("not a login transaction of this region")
 
 // openTransaction decrypts what sealTransaction made for the same name in the same region and cluster.
 func (s *Service) openTransaction(name, value string) (*transaction, error) {
-	if len(value) > maxCookieBytes {
-		return nil, errTransaction
-	}
-	sealed, err := base64.RawURLEncoding.DecodeString(value)
-	if err != nil {
-		return nil, errTransaction
-	}
-	plain, err := s.box.Open(nil, sealed, []byte(name))
-	if err != nil {
+	var t transaction
+	if err := s.box.OpenJSON(value, maxCookieBytes, []byte(name), &t); err != nil {
 		return nil, err
 	}
-	var t transaction
-	if err := json.Unmarshal(plain, &t); err != nil || t.Format != transactionFormat || t.Region != s.deps.Identity.Region {
+	if t.Format != transactionFormat || t.Region != s.deps.Identity.Region {
 		return nil, errTransaction
 	}
 	return &t, nil

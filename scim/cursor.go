@@ -38,7 +38,7 @@ func (e *Engine) encodeCursor(c cursor, question []byte) string {
 	plain = binary.AppendUvarint(plain, uint64(c.count))
 	plain = binary.AppendUvarint(plain, uint64(c.at.number))
 	plain = append(plain, c.at.sorted...)
-	return base64.RawURLEncoding.EncodeToString(e.Cursors.Seal(nil, plain, question))
+	return e.Cursors.SealText(plain, question)
 }
 
 // decodeCursor opens what encodeCursor returned for the same token and query. Errors are those of RFC 9865 §2.1; another

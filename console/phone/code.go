@@ -2,7 +2,6 @@ package phone
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -167,14 +166,10 @@ func whose(at api.At) []byte { return []byte(at.Organization + "\x00" + at.User)
 
 func (s *Service) seal(at api.At, c *challenge) string {
 	plain, _ := json.Marshal(c) // texts and numbers always marshal
-	return base64.RawURLEncoding.EncodeToString(s.box.Seal(nil, plain, whose(at)))
+	return s.box.SealText(plain, whose(at))
 }
 
 func (s *Service) unseal(at api.At, sealed string) (c challenge, ok bool) {
-	raw, err := base64.RawURLEncoding.DecodeString(sealed)
-	if err != nil {
-		return c, false
-	}
-	plain, err := s.box.Open(nil, raw, whose(at))
+	plain, err := s.box.OpenText(sealed, whose(at))
 	return c, err == nil && json.Unmarshal(plain, &c) == nil && len(c.Code) == len(directory.Hash{})
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/subtle"
-	"encoding/base64"
-	"encoding/json"
 	"time"
 
 	"domicile/fsm/command"
@@ -166,11 +164,10 @@ func (s *Service) MailMoved(ctx context.Context, org directory.OrganizationID, s
 	if !ok {
 		return directory.Errorf(directory.KindNotFound, "", "this change of the root user's address does not count any more")
 	}
-	plain, err := json.Marshal(takeBackLink{takeBackFormat, org, seq})
+	token, err := s.box.SealJSON(takeBackLink{takeBackFormat, org, seq}, []byte(takeBackName))
 	if err != nil {
 		return err
 	}
-	token := base64.RawURLEncoding.EncodeToString(s.box.Seal(nil, plain, []byte(takeBackName)))
 	return s.handOver(ctx, s.movedLetter(o.Record(), move, s.origin+TakeBackPath+token))
 }
 
@@ -230,7 +227,7 @@ func (s *Service) takeBack(ctx context.Context, token string) (TakeBack, *Refusa
 
 func (s *Service) followBack(ctx context.Context, token string) (takeBackLink, TakeBack, *Refusal) {
 	var l takeBackLink
-	if err := s.unseal(takeBackName, token, maxLink, &l); err != nil || l.Format != takeBackFormat {
+	if err := s.box.OpenJSON(token, maxLink, []byte(takeBackName), &l); err != nil || l.Format != takeBackFormat {
 		return l, TakeBack{}, refuse(ReasonTakeBack, err)
 	}
 	view, refusal := s.confirmed(ctx)

@@ -2,9 +2,7 @@ package local
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"time"
 
 	"domicile/fsm/directory"
@@ -93,11 +91,9 @@ func (s *Service) cookie(p purpose, c *challenge) (Cookie, *Refusal) {
 		plain = append(plain, bytes.Repeat([]byte{' '}, challengeGrain-over)...)
 	}
 	name := s.cookieName(p)
-	sealed := base64.RawURLEncoding.EncodeToString(s.box.Seal(nil, plain, []byte(name)))
+	sealed := s.box.SealText(plain, []byte(name))
 	return Cookie{Name: name, Value: sealed, MaxAge: challengeLifetime}, nil
 }
-
-var errChallenge = errors.New("not a challenge of this region")
 
 // recall opens the challenge that this browser began.
 func (s *Service) recall(p purpose, visit *Visit) (*challenge, *Refusal) {
@@ -107,29 +103,13 @@ func (s *Service) recall(p purpose, visit *Visit) (*challenge, *Refusal) {
 		return nil, refuse(ReasonChallengeMissing, nil)
 	}
 	var c challenge
-	if err := s.unseal(name, value, maxCookieBytes, &c); err != nil || c.Format != challengeFormat {
+	if err := s.box.OpenJSON(value, maxCookieBytes, []byte(name), &c); err != nil || c.Format != challengeFormat {
 		return nil, refuse(ReasonChallengeInvalid, err)
 	}
 	if s.deps.Now().Unix() >= c.Expires {
 		return nil, refuse(ReasonChallengeExpired, nil)
 	}
 	return &c, nil
-}
-
-// unseal reads what was sealed as JSON under a name in the same region and cluster.
-func (s *Service) unseal(name, value string, limit int, into any) error {
-	if len(value) > limit {
-		return errChallenge
-	}
-	sealed, err := base64.RawURLEncoding.DecodeString(value)
-	if err != nil {
-		return errChallenge
-	}
-	plain, err := s.box.Open(nil, sealed, []byte(name))
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(plain, into)
 }
 
 // hash is what the ledger remembers of a used challenge.

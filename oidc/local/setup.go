@@ -2,8 +2,6 @@ package local
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"time"
 
 	"domicile/fsm/command"
@@ -41,7 +39,7 @@ func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.
 // OrganizationOf returns the organization of a mailed link's token, even an expired one; empty if the token is not ours.
 func (s *Service) OrganizationOf(token string) directory.OrganizationID {
 	var l link // a takeBackLink names it in the same way
-	if s.unseal(setupName, token, maxLink, &l) != nil && s.unseal(takeBackName, token, maxLink, &l) != nil {
+	if s.box.OpenJSON(token, maxLink, []byte(setupName), &l) != nil && s.box.OpenJSON(token, maxLink, []byte(takeBackName), &l) != nil {
 		return ""
 	}
 	return l.Organization
@@ -93,7 +91,7 @@ func (s *Service) MailSetup(ctx context.Context, at api.At, in api.SetupMail) (n
 	if err != nil {
 		return none, err
 	}
-	token, err := s.sealLink(l)
+	token, err := s.box.SealJSON(l, []byte(setupName))
 	if err != nil {
 		return none, err
 	}
@@ -109,14 +107,6 @@ func handleOf(o *state.Organization, email string) string {
 	return seal.RandomText(32)
 }
 
-func (s *Service) sealLink(l *link) (string, error) {
-	plain, err := json.Marshal(l)
-	if err != nil {
-		return "", err
-	}
-	return base64.RawURLEncoding.EncodeToString(s.box.Seal(nil, plain, []byte(setupName))), nil
-}
-
 // setup is a set-up link that was followed.
 type setup struct {
 	link
@@ -127,7 +117,7 @@ type setup struct {
 // follow opens a set-up link, if it still works.
 func (s *Service) follow(ctx context.Context, token string) (*setup, *Refusal) {
 	var l link
-	if err := s.unseal(setupName, token, maxLink, &l); err != nil || l.Format != setupFormat {
+	if err := s.box.OpenJSON(token, maxLink, []byte(setupName), &l); err != nil || l.Format != setupFormat {
 		return nil, refuse(ReasonLink, err)
 	}
 	view, refusal := s.confirmed(ctx)
@@ -271,7 +261,7 @@ func (s *Service) setupMail(ctx context.Context, token, place string, visit *Vis
 
 // goOn returns the link for the next step: the one that was followed is used up.
 func (s *Service) goOn(at *setup, made Enrolled) (Enrolled, *Refusal) {
-	token, err := s.sealLink(&at.link)
+	token, err := s.box.SealJSON(&at.link, []byte(setupName))
 	if err != nil {
 		return Enrolled{}, refuse(ReasonInternal, err)
 	}

@@ -3,9 +3,6 @@ package oauth
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/base64"
-	"encoding/json"
-	"errors"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -53,7 +50,7 @@ func (s *Service) Approve(ctx context.Context, at api.At, _ api.None) (api.ScimC
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "", "%s", fault.Detail)
 	}
 	expires := s.Now().Add(ApprovalLife)
-	text, err := sealFor(s.approvals, client, approval{ID: s.NewID(), Expires: directory.Time(expires.UnixMicro())})
+	text, err := s.approvals.SealJSON(approval{ID: s.NewID(), Expires: directory.Time(expires.UnixMicro())}, placeOf(client))
 	return api.ScimClientApproval{Code: api.Secret(text), Expires: expires.UTC()}, err
 }
 
@@ -68,32 +65,10 @@ func placeOf(c *directory.SCIMClient) []byte {
 	return []byte(string(c.Organization) + "\x00" + string(c.ID))
 }
 
-func sealFor(box *seal.Box, c *directory.SCIMClient, v any) (string, error) {
-	plain, err := json.Marshal(v)
-	if err != nil {
-		return "", err
-	}
-	return base64.RawURLEncoding.EncodeToString(box.Seal(nil, plain, placeOf(c))), nil
-}
-
 // maxSealed bounds the texts that are opened, in bytes.
 const maxSealed = 2000
 
-var errSealed = errors.New("not sealed for this client")
-
-// openFor reads what sealFor made for the same client. A person may have copied spaces along.
+// openFor reads what was sealed for the same client. A person may have copied spaces along.
 func openFor(box *seal.Box, c *directory.SCIMClient, text string, v any) error {
-	text = strings.TrimSpace(text)
-	if len(text) > maxSealed {
-		return errSealed
-	}
-	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil {
-		return errSealed
-	}
-	plain, err := box.Open(nil, sealed, placeOf(c))
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(plain, v)
+	return box.OpenJSON(strings.TrimSpace(text), maxSealed, placeOf(c), v)
 }

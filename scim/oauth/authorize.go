@@ -78,10 +78,10 @@ func (s *Service) Decide(ctx context.Context, values url.Values) (location strin
 		return "", ErrApproval
 	}
 	sum := sha256.Sum256([]byte(q.Redirect.String()))
-	text, err := sealFor(s.codes, q.client, code{
+	text, err := s.codes.SealJSON(code{
 		Approval: a, Redirect: sum[:], Named: q.named, Challenge: q.challenge,
 		Expires: s.now() + directory.Time(CodeLife.Microseconds()),
-	})
+	}, placeOf(q.client))
 	return s.answer(q, url.Values{"code": {text}}), err
 }
 
