@@ -56,14 +56,14 @@ var importTable = map[string][]string{
 	"scim/schema":   {},
 	"scim/filter":   {"scim/schema"},
 	"scim/patch":    {"scim/schema", "scim/filter"},
-	"scim/simulate": {"internal/seal"},
+	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
 	"console":       append([]string{"console/...", "fsm/feed", "scim/schema"}, serviceImports...), // the shape of what it hands over to the IdP
 
 	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "console/...", "scim", "oidc", "console", "fsm/directory", "internal/..."},
 	"httpapi/limit": {},
 
-	"cmd/domicile/mirror": {"internal/api", "internal/seal"}, // a client: it knows a region by its API only
+	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client: it knows a region by its API only
 
 	"cmd":             {everything},
 	"test":            {everything},

@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
 
@@ -72,7 +73,7 @@ func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
 	for ctx.Err() == nil && leads() {
 		view, err := s.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
 		if err != nil {
-			sleep(ctx, againMin)
+			_ = pause.For(ctx, againMin)
 			continue
 		}
 		w, ok := view.Webhook(key.organization, key.id)
@@ -82,22 +83,22 @@ func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
 		if ahead == nil {
 			ahead = &passing{upTo: w.Cursor, outdated: make(map[string]bool), quiet: w.Resume} // a Retry-After that the last leader got still applies
 		}
-		var pause time.Duration
+		var wait time.Duration
 		if !ahead.isQuiet(s.Now()) {
 			failing := s.advance(ctx, w, ahead)
 			if failing == 0 {
 				continue
 			}
-			pause = seal.Jitter(min(max(s.Now().Sub(failing.UTC()), againMin), againMax))
+			wait = seal.Jitter(min(max(s.Now().Sub(failing.UTC()), againMin), againMax))
 		}
-		s.pause(ctx, w, pause, ahead, leads)
+		s.pause(ctx, w, wait, ahead, leads)
 	}
 }
 
 // pause waits before the next attempt, unless the webhook is changed. Events that end access do not wait, as long as the receiver responds and
 // has sent no Retry-After.
-func (s *Service) pause(ctx context.Context, w *directory.Webhook, pause time.Duration, ahead *passing, leads func() bool) {
-	end, answers, again := time.Now().Add(pause), true, true
+func (s *Service) pause(ctx context.Context, w *directory.Webhook, wait time.Duration, ahead *passing, leads func() bool) {
+	end, answers, again := time.Now().Add(wait), true, true
 	for ctx.Err() == nil && leads() {
 		left := max(time.Until(end), ahead.quiet.UTC().Sub(s.Now()))
 		if left <= 0 {
@@ -105,7 +106,7 @@ func (s *Service) pause(ctx context.Context, w *directory.Webhook, pause time.Du
 		}
 		view, err := s.Viewer.View(ctx, state.Local())
 		if err != nil {
-			sleep(ctx, left)
+			_ = pause.For(ctx, left)
 			return
 		}
 		now, ok := view.Webhook(w.Organization, w.ID)
@@ -117,13 +118,6 @@ func (s *Service) pause(ctx context.Context, w *directory.Webhook, pause time.Du
 			answers, again = s.urgent(ctx, now, view, ahead, again), false
 		}
 		s.Events.Wait(ctx, view.Seq(), left)
-	}
-}
-
-func sleep(ctx context.Context, pause time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(pause):
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"domicile/internal/pause"
 )
 
 // Tenant is one empty connection of a SCIM server: the base URL without a
@@ -172,7 +174,7 @@ func (p *player) play(s Step) []outcome {
 // exchange sends one request and returns what is wrong with the answer.
 func (p *player) exchange(s Step) outcome {
 	wrong := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
-	if err := pause(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil {
+	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {
 		return wrong(err.Error())
 	}
 	request, err := p.request(s)
@@ -189,20 +191,6 @@ func (p *player) exchange(s Step) outcome {
 		return wrong("the answer cannot be read: " + err.Error())
 	}
 	return outcome{name: s.Name, failures: p.judge(s, response, body), answer: answerOf(response.StatusCode, body)}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 func (p *player) request(s Step) (*http.Request, error) {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"domicile/internal/pause"
 )
 
 // task brings one object up to date. It can be done again after it failed.
@@ -60,7 +62,7 @@ func (s *session) phase(ctx context.Context, name string, tasks []task) error {
 			tasks = append(tasks, f.task)
 		}
 		if len(tasks) > 0 {
-			if err := sleep(ctx, min(firstTurn<<round, s.MaxWait)); err != nil {
+			if err := pause.For(ctx, min(firstTurn<<round, s.MaxWait)); err != nil {
 				return err
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"domicile/internal/pause"
 )
 
 // pace spreads requests over time; nil is no limit.
@@ -36,7 +38,7 @@ func (p *pace) await(ctx context.Context) error {
 	}
 	p.next = turn.Add(p.interval)
 	p.mu.Unlock()
-	return sleep(ctx, time.Until(turn))
+	return pause.For(ctx, time.Until(turn))
 }
 
 // Count is how often a method was answered with a status; status 0 is no answer.

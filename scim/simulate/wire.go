@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
 
@@ -109,7 +110,7 @@ func (w *wire) send(ctx context.Context, r request) (answer, error) {
 
 // rest waits before the next try: what the server asked for, or what the provider does by itself.
 func (w *wire) rest(ctx context.Context, try int, hint time.Duration) error {
-	return sleep(ctx, w.before(try, hint))
+	return pause.For(ctx, w.before(try, hint))
 }
 
 func (w *wire) before(try int, hint time.Duration) time.Duration {
@@ -118,17 +119,6 @@ func (w *wire) before(try int, hint time.Duration) time.Duration {
 		wait = hint
 	}
 	return min(wait, w.maxWait)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // once sends a request one time. What is worth another try is an error, with the server's Retry-After where it sent one.

@@ -23,6 +23,7 @@ import (
 
 	"domicile/cmd/domicile/dev"
 	"domicile/internal/api"
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 	"domicile/internal/text"
 )
@@ -209,10 +210,8 @@ func (c *client) patiently(ctx context.Context, ask func() error) error {
 		if !ok || busy.after == 0 || time.Now().Add(busy.after).After(end) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(busy.after):
+		if err := pause.For(ctx, busy.after); err != nil {
+			return err
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
+	"domicile/internal/pause"
 )
 
 func newEventsCommand() *cobra.Command {
@@ -57,7 +58,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 					if cmd.Context().Err() == nil {
 						_, _ = fmt.Fprintln(cmd.ErrOrStderr(), err)
 					}
-					rest(cmd.Context())
+					_ = pause.For(cmd.Context(), 2*time.Second)
 					continue
 				}
 				begins = false
@@ -87,14 +88,6 @@ func newEventsTailCommand(t *target) *cobra.Command {
 	cmd.Flags().IntVar(&last, "last", 10, "without --after: how many events to begin with")
 	cmd.Flags().BoolVar(&once, "once", false, "show what there is, and end")
 	return cmd
-}
-
-// rest waits before the region is asked again.
-func rest(ctx context.Context) {
-	select {
-	case <-time.After(2 * time.Second):
-	case <-ctx.Done():
-	}
 }
 
 // names looks up the display names for the ids in events.

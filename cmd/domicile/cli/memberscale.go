@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
+	"domicile/internal/pause"
 )
 
 // The chart's first three nodes are the seeds, and a region has seven votes.
@@ -80,10 +81,8 @@ func (s *scaling) run(ctx context.Context) error {
 			last = err
 			fmt.Fprintln(s.log, "waiting:", err)
 		}
-		select {
-		case <-ctx.Done():
+		if pause.For(ctx, time.Second) != nil {
 			return fmt.Errorf("gave up: %w", last)
-		case <-time.After(time.Second):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"domicile/internal/api"
+	"domicile/internal/pause"
 )
 
 // Feed is the event feed of a region. An organization is an id, and "" stands for all of them.
@@ -81,10 +82,10 @@ func (m *Mirror) Run(ctx context.Context) error {
 		if m.Patience > 0 && failed >= m.Patience {
 			return fmt.Errorf("gave up after %s: %w", m.Patience, err)
 		}
-		pause := min(max(failed/2, firstPause), longestPause)
-		m.Log.Warn("trying again", "in", pause.Round(firstPause), "error", err)
+		wait := min(max(failed/2, firstPause), longestPause)
+		m.Log.Warn("trying again", "in", wait.Round(firstPause), "error", err)
 		m.Database.Close()
-		rest(ctx, pause)
+		_ = pause.For(ctx, wait)
 	}
 }
 
@@ -102,7 +103,7 @@ func (m *Mirror) follow(ctx context.Context) error {
 			return nil
 		}
 		if caughtUp {
-			rest(ctx, gatherFor)
+			_ = pause.For(ctx, gatherFor)
 		}
 	}
 }
@@ -245,11 +246,4 @@ func Describe(s *api.EventSource) string {
 		return region
 	}
 	return "organization " + s.Organization + " of " + region
-}
-
-func rest(ctx context.Context, pause time.Duration) {
-	select {
-	case <-time.After(pause):
-	case <-ctx.Done():
-	}
 }
