@@ -60,11 +60,7 @@ func withholdable(o *state.Organization, withheld []string) error {
 }
 
 // listUserAttributes returns those of a user's attributes that the caller may see. Errors: KindNotFound.
-func (s *Service) listUserAttributes(ctx context.Context, at api.At, _ api.None) (shown api.UserAttributes, err error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return shown, err
-	}
+func (s *Service) listUserAttributes(_ context.Context, at api.At, o *state.Organization, _ api.None) (shown api.UserAttributes, err error) {
 	user, ok := o.User(directory.ResourceID(at.ID))
 	if !ok {
 		return shown, noUser(directory.ResourceID(at.ID))

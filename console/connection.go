@@ -78,11 +78,7 @@ func (s *Service) showSetup(c *directory.Connection) api.ConnectionSetup {
 
 // getConnectionSetup returns what is to be registered at a provider before the next new connection is asked for: its addresses stay as
 // they are until it is there. Errors: KindNotFound.
-func (s *Service) getConnectionSetup(ctx context.Context, at api.At, _ api.None) (api.ConnectionSetup, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ConnectionSetup{}, err
-	}
+func (s *Service) getConnectionSetup(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ConnectionSetup, error) {
 	return s.showSetup(&directory.Connection{ID: nextConnection(o)}), nil
 }
 
@@ -261,11 +257,7 @@ func (s *Service) changeConnection(
 	ctx context.Context, at api.At, change func(*state.Organization, *directory.Connection) error,
 ) (*directory.Connection, error) {
 	var next directory.Connection
-	err := ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	err := s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
 		old, err := connectionOf(o, at)
 		if err != nil {
 			return err
@@ -408,11 +400,7 @@ func (s *Service) takesOnlyPrevious(ctx context.Context, c *directory.Connection
 }
 
 // listConnections returns an organization's connections, oldest first. Errors: KindNotFound.
-func (s *Service) listConnections(ctx context.Context, at api.At, _ api.None) (api.Connections, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.Connections{}, err
-	}
+func (s *Service) listConnections(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Connections, error) {
 	return api.Connections{Connections: ledger.Each(connectionsOf(o), func(c *directory.Connection) api.Connection { return s.showConnection(o, c) })}, nil
 }
 

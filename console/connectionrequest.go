@@ -485,11 +485,7 @@ func (s *Service) getConnectionRequest(ctx context.Context, at api.At, _ api.Non
 
 // checkConnectionRequest asks the provider of a request again what it says about itself. Errors: KindInvalid about the issuer when it
 // cannot be asked or is another one by now, KindNotFound.
-func (s *Service) checkConnectionRequest(ctx context.Context, at api.At, _ api.None) (api.Discovery, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.Discovery{}, err
-	}
+func (s *Service) checkConnectionRequest(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.Discovery, error) {
 	request, err := connectionRequestOf(o, at, 0)
 	if err != nil {
 		return api.Discovery{}, err
@@ -502,11 +498,7 @@ func (s *Service) checkConnectionRequest(ctx context.Context, at api.At, _ api.N
 }
 
 // listConnectionRequests returns an organization's connection requests, oldest first. Errors: KindNotFound.
-func (s *Service) listConnectionRequests(ctx context.Context, at api.At, _ api.None) (api.ConnectionRequests, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ConnectionRequests{}, err
-	}
+func (s *Service) listConnectionRequests(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ConnectionRequests, error) {
 	all := slices.SortedStableFunc(o.ConnectionRequests(), func(a, b *directory.ConnectionRequest) int { return cmp.Compare(a.Created, b.Created) })
 	return api.ConnectionRequests{Requests: ledger.Each(all, func(r *directory.ConnectionRequest) api.ConnectionRequest { return s.showConnectionRequest(o, r) })}, nil
 }

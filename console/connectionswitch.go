@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 
-	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -15,11 +14,7 @@ import (
 // where one of its domains leads to another connection by now.
 func (s *Service) switchConnection(on bool) api.Method[api.None, api.Connection] {
 	return func(ctx context.Context, at api.At, _ api.None) (api.Connection, error) {
-		err := ledger.UntilFresh(func() error {
-			view, o, err := s.Read(ctx, at)
-			if err != nil {
-				return err
-			}
+		err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
 			old, err := connectionOf(o, at)
 			if err != nil || old.Enabled == on {
 				return err

@@ -63,11 +63,7 @@ func (c *domainClaim) show() api.Domain {
 }
 
 // listDomains returns an organization's domains and claims, by name. Errors: KindNotFound.
-func (s *Service) listDomains(ctx context.Context, at api.At, _ api.None) (api.Domains, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.Domains{}, err
-	}
+func (s *Service) listDomains(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Domains, error) {
 	var names []string
 	for domain := range o.Domains() {
 		names = append(names, domain.Name)
@@ -193,11 +189,7 @@ var freeMail = []string{
 
 // verifyDomain looks for the record of a claim now, and notes what it found. Errors: KindNotFound, also for a domain that
 // was never claimed, KindConflict when another organization proved it first.
-func (s *Service) verifyDomain(ctx context.Context, at api.At, _ api.None) (api.Domain, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.Domain{}, err
-	}
+func (s *Service) verifyDomain(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.Domain, error) {
 	domain, ok := o.Domain(at.ID)
 	if !ok {
 		return api.Domain{}, noDomain(at.ID)

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"domicile/console/access"
-	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -48,11 +48,7 @@ func (s *Service) inviteUser(ctx context.Context, at api.At, in api.NewUser) (ap
 // KindForbidden for an owner's invitation; KindConflict when the person has come, and right after another mail.
 func (s *Service) sendInvitation(ctx context.Context, at api.At, in api.InvitationAgain) (shown api.UserWithGroups, err error) {
 	id := directory.ResourceID(at.ID)
-	err = ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	err = s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
 		if err := s.access.MayManage(o, at, id); err != nil {
 			return err
 		}

@@ -39,11 +39,7 @@ const maxPlanned = 1000
 
 // renameUsers calls every user but the root user by the primary e-mail address, all or none, and returns what was planned the
 // moment before; a dry run writes nothing. Errors: KindConflict when names collide, KindNotFound.
-func (s *Service) renameUsers(ctx context.Context, at api.At, in api.UserRenaming) (api.UserRenamingResult, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.UserRenamingResult{}, err
-	}
+func (s *Service) renameUsers(ctx context.Context, at api.At, o *state.Organization, in api.UserRenaming) (api.UserRenamingResult, error) {
 	renames, collisions := o.RenamePlan()
 	plan := api.UserRenamingResult{
 		DryRun: in.DryRun, Count: len(renames), CollisionCount: len(collisions),
@@ -54,9 +50,10 @@ func (s *Service) renameUsers(ctx context.Context, at api.At, in api.UserRenamin
 			return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, With: string(c.With.ID)}
 		}),
 	}
-	if !in.DryRun {
-		_, err = s.ProposeNoted(ctx, at, directory.SyncRename, &command.RenameUsers{})
+	if in.DryRun {
+		return plan, nil
 	}
+	_, err := s.ProposeNoted(ctx, at, directory.SyncRename, &command.RenameUsers{})
 	return plan, err
 }
 

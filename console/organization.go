@@ -208,11 +208,7 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 		return api.Organization{}, err
 	}
 	var org directory.Organization
-	err := ledger.UntilFresh(func() error {
-		view, o, err := s.Read(ctx, at)
-		if err != nil {
-			return err
-		}
+	err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
 		org = *o.Record()
 		required := org.SignIn.RequireSSO
 		chosen, err := ledger.Onto(in, api.OrganizationChange{OrganizationFields: chosenOfOrganization(&org)})

@@ -43,11 +43,7 @@ func (s *Service) putSchema(ctx context.Context, at api.At, in api.ExtensionSche
 		return api.PutSchema{}, err
 	}
 	isNew := false
-	err = ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	err = s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
 		old, exists := o.Schema(put.URN)
 		if err := schemaFits(o, old, parsed, put.Resource); err != nil {
 			return err
@@ -99,11 +95,7 @@ func schemaRefusal(kind directory.Kind, err error) error {
 }
 
 // getSchema finds an extension schema. Errors: KindNotFound.
-func (s *Service) getSchema(ctx context.Context, at api.At, _ api.None) (api.ExtensionSchema, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ExtensionSchema{}, err
-	}
+func (s *Service) getSchema(_ context.Context, at api.At, o *state.Organization, _ api.None) (api.ExtensionSchema, error) {
 	found, ok := o.Schema(at.ID)
 	if !ok {
 		return api.ExtensionSchema{}, directory.Errorf(directory.KindNotFound, "", "there is no schema %q", at.ID)
@@ -112,11 +104,7 @@ func (s *Service) getSchema(ctx context.Context, at api.At, _ api.None) (api.Ext
 }
 
 // listSchemas returns an organization's extension schemas, by URN. Errors: KindNotFound.
-func (s *Service) listSchemas(ctx context.Context, at api.At, _ api.None) (api.ExtensionSchemas, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ExtensionSchemas{}, err
-	}
+func (s *Service) listSchemas(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ExtensionSchemas, error) {
 	return api.ExtensionSchemas{Schemas: ledger.Each(slices.Collect(o.Schemas()), showSchema)}, nil
 }
 

@@ -53,11 +53,7 @@ func (s *Service) createSCIMClient(ctx context.Context, at api.At, in api.NewSci
 }
 
 // getSCIMClient finds an OAuth 2.0 client of an organization. Errors: KindNotFound.
-func (s *Service) getSCIMClient(ctx context.Context, at api.At, _ api.None) (api.ScimClient, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ScimClient{}, err
-	}
+func (s *Service) getSCIMClient(_ context.Context, at api.At, o *state.Organization, _ api.None) (api.ScimClient, error) {
 	client, ok := o.SCIMClient(directory.SCIMClientID(at.ID))
 	if !ok {
 		return api.ScimClient{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", at.ID)
@@ -66,11 +62,7 @@ func (s *Service) getSCIMClient(ctx context.Context, at api.At, _ api.None) (api
 }
 
 // listSCIMClients returns an organization's OAuth 2.0 clients, oldest first. Errors: KindNotFound.
-func (s *Service) listSCIMClients(ctx context.Context, at api.At, _ api.None) (api.ScimClients, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ScimClients{}, err
-	}
+func (s *Service) listSCIMClients(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimClients, error) {
 	all := slices.SortedStableFunc(o.SCIMClients(), func(a, b *directory.SCIMClient) int { return cmp.Compare(a.Created, b.Created) })
 	return api.ScimClients{Clients: ledger.Each(all, func(c *directory.SCIMClient) api.ScimClient { return s.showSCIMClient(o, c) })}, nil
 }

@@ -120,16 +120,12 @@ func (s *Service) endSession(ctx context.Context, at api.At, _ api.None) (api.No
 }
 
 // endUserSessions ends all sessions of a user. Errors: KindNotFound.
-func (s *Service) endUserSessions(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.None{}, err
-	}
+func (s *Service) endUserSessions(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.None, error) {
 	id := directory.ResourceID(at.ID)
 	if _, ok := o.User(id); !ok {
 		return api.None{}, noUser(id)
 	}
-	_, err = s.Propose(ctx, at, &command.EndSessions{User: id, Cause: endedHere})
+	_, err := s.Propose(ctx, at, &command.EndSessions{User: id, Cause: endedHere})
 	return api.None{}, err
 }
 

@@ -122,11 +122,7 @@ func syncRowsOfGroup(o *state.Organization, asked string) func(*directory.SyncRo
 }
 
 // getSyncRow finds a row of the sync log, with its document. Errors: KindNotFound.
-func (s *Service) getSyncRow(ctx context.Context, at api.At, _ api.None) (api.SyncRow, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.SyncRow{}, err
-	}
+func (s *Service) getSyncRow(_ context.Context, at api.At, o *state.Organization, _ api.None) (api.SyncRow, error) {
 	if seq, ordinal, ok := directory.ParsePair(at.ID); ok {
 		if row, ok := o.SyncRow(seq, ordinal); ok {
 			shown := showSyncRow(row, o)

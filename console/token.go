@@ -8,6 +8,7 @@ import (
 	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
@@ -68,11 +69,7 @@ func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToke
 
 // listTokens returns an organization's bearer tokens, oldest first; those of OAuth clients are with their clients. Errors:
 // KindNotFound.
-func (s *Service) listTokens(ctx context.Context, at api.At, _ api.None) (api.ScimTokens, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.ScimTokens{}, err
-	}
+func (s *Service) listTokens(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimTokens, error) {
 	return api.ScimTokens{Tokens: ledger.Each(slices.Collect(o.TokensOf(directory.TokenBearer, "")), showToken)}, nil
 }
 

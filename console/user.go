@@ -220,11 +220,7 @@ func (s *Service) deleteUser(ctx context.Context, at api.At, in api.UserDeletion
 		method = directory.SyncErase
 	}
 	id := directory.ResourceID(at.ID)
-	return api.None{}, ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	return api.None{}, s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		switch {
 		case !ok:
@@ -241,7 +237,7 @@ func (s *Service) deleteUser(ctx context.Context, at api.At, in api.UserDeletion
 		if err := s.access.StaysOwned(o, at, id); err != nil {
 			return err
 		}
-		_, err = s.ProposeNoted(ctx, at, method, &command.DeleteUser{ID: id, ExpectVersion: u.Version, Erase: in.Erase})
+		_, err := s.ProposeNoted(ctx, at, method, &command.DeleteUser{ID: id, ExpectVersion: u.Version, Erase: in.Erase})
 		return err
 	})
 }
@@ -252,11 +248,7 @@ func locked(o *state.Organization, source directory.Source) bool {
 }
 
 // deleteGroup removes a group that an identity provider left behind. Errors: KindNotFound; KindConflict while SCIM is on.
-func (s *Service) deleteGroup(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.None{}, err
-	}
+func (s *Service) deleteGroup(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.None, error) {
 	group, ok := o.Group(directory.ResourceID(at.ID))
 	switch {
 	case !ok:
@@ -265,7 +257,7 @@ func (s *Service) deleteGroup(ctx context.Context, at api.At, _ api.None) (api.N
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
 			"%s makes this group: delete it at the identity provider, or let the rules lead it nowhere", o.Record().PrincipalName())
 	}
-	_, err = s.ProposeNoted(ctx, at, directory.SyncDelete, &command.DeleteGroup{ID: group.ID})
+	_, err := s.ProposeNoted(ctx, at, directory.SyncDelete, &command.DeleteGroup{ID: group.ID})
 	return api.None{}, err
 }
 

@@ -15,11 +15,7 @@ import (
 // for people whom the identity provider manages, and where the address is somebody else's.
 func (s *Service) updateUser(ctx context.Context, at api.At, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
 	id := directory.ResourceID(at.ID)
-	err := ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	err := s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		if !ok {
 			return noUser(id)

@@ -14,20 +14,12 @@ import (
 )
 
 // GetSettings returns how groups lead to teams and roles. Errors: KindNotFound.
-func (s *Service) GetSettings(ctx context.Context, at api.At, _ api.None) (api.Access, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.Access{}, err
-	}
+func (s *Service) GetSettings(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Access, error) {
 	return showAccess(o, o.Rules().Settings()), nil
 }
 
 // ListVersions returns the earlier rules, newest first. Errors: KindNotFound.
-func (s *Service) ListVersions(ctx context.Context, at api.At, _ api.None) (api.AccessVersions, error) {
-	o, err := s.Organization(ctx, at)
-	if err != nil {
-		return api.AccessVersions{}, err
-	}
+func (s *Service) ListVersions(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.AccessVersions, error) {
 	before := slices.Clone(o.AccessBefore())
 	slices.Reverse(before)
 	return api.AccessVersions{Versions: ledger.Each(before, func(settings *directory.AccessSettings) api.Access { return showAccess(o, settings) })}, nil

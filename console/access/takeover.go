@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -62,11 +61,7 @@ func (n *groupNames) state(group *directory.Group, there bool) api.GroupState {
 // TakeOver puts groups in the place that others of their names, which are gone, have in the rules of both modes. Errors: KindNotFound;
 // KindInvalid for a group that is not gone, and for one without a successor; KindForbidden for more than the caller has.
 func (s *Service) TakeOver(ctx context.Context, at api.At, in api.TakeOver) (shown api.Access, err error) {
-	err = ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	err = s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
 		present := o.Rules().Settings()
 		next, err := takenOver(o, present, in.Groups)
 		if err != nil {

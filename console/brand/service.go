@@ -9,6 +9,7 @@ import (
 	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/ui"
 )
@@ -61,11 +62,7 @@ func (s Service) delete(ctx context.Context, at api.At, _ api.None) (api.None, e
 // put replaces the brand with the result of change.
 func (s Service) put(ctx context.Context, at api.At, change func(*directory.Brand) (directory.BrandFields, error)) (api.Brand, error) {
 	var next directory.Brand
-	err := ledger.UntilFresh(func() error {
-		o, err := s.Organization(ctx, at)
-		if err != nil {
-			return err
-		}
+	err := s.Change(ctx, at, func(_ *state.View, o *state.Organization) (err error) {
 		if next.BrandFields, err = change(o.Brand()); err != nil {
 			return err
 		}

@@ -37,6 +37,17 @@ func (l Ledger) Read(ctx context.Context, at api.At) (*state.View, *state.Organi
 	return view, o, err
 }
 
+// In makes the method of an operation from a function that gets the operation's organization.
+func In[I, O any](l Ledger, run func(context.Context, api.At, *state.Organization, I) (O, error)) api.Method[I, O] {
+	return func(ctx context.Context, at api.At, in I) (out O, err error) {
+		o, err := l.Organization(ctx, at)
+		if err != nil {
+			return out, err
+		}
+		return run(ctx, at, o, in)
+	}
+}
+
 // Find finds the organization that an operation is about.
 func Find(view *state.View, at api.At) (*state.Organization, error) {
 	id := directory.OrganizationID(at.Organization)
@@ -93,6 +104,17 @@ func UntilFresh(change func() error) error {
 		}
 	}
 	return directory.Unavailable(time.Second, err, "others are changing the same thing; try again")
+}
+
+// Change is UntilFresh for a change that begins with Read.
+func (l Ledger) Change(ctx context.Context, at api.At, change func(*state.View, *state.Organization) error) error {
+	return UntilFresh(func() error {
+		view, o, err := l.Read(ctx, at)
+		if err != nil {
+			return err
+		}
+		return change(view, o)
+	})
 }
 
 // Onto returns present with the members that a patch names.
