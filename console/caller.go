@@ -13,13 +13,9 @@ import (
 // CallerOf returns the authority of a signed-in person in the console. A break-glass address, and the root user's, must still be one: its
 // session may be there a moment longer. Errors: KindUnavailable.
 func (s *Service) CallerOf(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
-	view, err := s.deps.Viewer.View(ctx, state.Local())
+	o, err := s.organizationOf(ctx, session)
 	if err != nil {
 		return api.Caller{}, err
-	}
-	o, ok := view.Organization(session.Organization)
-	if !ok {
-		return api.Caller{}, ledger.NoOrganization(session.Organization)
 	}
 	caller := api.Caller{Actor: "user:" + string(user.ID), User: string(user.ID), Organization: string(session.Organization)}
 	switch {
@@ -35,16 +31,24 @@ func (s *Service) CallerOf(ctx context.Context, user *directory.User, session *d
 
 // TeamsOf lists the teams that somebody who is signed in administers. Errors: KindUnavailable.
 func (s *Service) TeamsOf(ctx context.Context, user *directory.User, session *directory.Session) ([]directory.TeamAccess, error) {
+	o, err := s.organizationOf(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+	teams := o.Access(user, directory.Time(s.deps.Now().UnixMicro())).Teams
+	return slices.DeleteFunc(teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), nil
+}
+
+// organizationOf finds the organization of a session in this node's memory.
+func (s *Service) organizationOf(ctx context.Context, session *directory.Session) (*state.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
 	}
-	o, ok := view.Organization(session.Organization)
-	if !ok {
-		return nil, ledger.NoOrganization(session.Organization)
+	if o, ok := view.Organization(session.Organization); ok {
+		return o, nil
 	}
-	teams := o.Access(user, directory.Time(s.deps.Now().UnixMicro())).Teams
-	return slices.DeleteFunc(teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), nil
+	return nil, ledger.NoOrganization(session.Organization)
 }
 
 // standingOf says as what a person of an organization uses the console.

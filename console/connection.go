@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -121,7 +120,7 @@ func (s *Service) putConnection(ctx context.Context, at api.At, in api.NewConnec
 	if err := r.complete(s.deps.Now()); err != nil {
 		return api.Connection{}, err
 	}
-	chosen := directory.Connection{Domains: foldAll(in.Domains), Enabled: in.Enabled == nil || *in.Enabled}
+	chosen := directory.Connection{Domains: ledger.Each(in.Domains, foldDomain), Enabled: in.Enabled == nil || *in.Enabled}
 	if err := directory.ValidateDomains(chosen.Domains); err != nil {
 		return api.Connection{}, err
 	}
@@ -198,7 +197,7 @@ func maySignIn(view *state.View, o *state.Organization, field string) error {
 }
 
 func roomForConnection(o *state.Organization) error {
-	if count(o.Connections()) >= maxConnections {
+	if ledger.Count(o.Connections()) >= maxConnections {
 		return directory.Errorf(directory.KindTooLarge, "", "an organization has at most %d connections", maxConnections)
 	}
 	return nil
@@ -352,12 +351,8 @@ func (s *Service) dropPreviousSecret(ctx context.Context, at api.At, _ api.None)
 
 // stopRequiringSSO lets invited people of an organization sign in without its identity provider again. Errors: KindNotFound.
 func (s *Service) stopRequiringSSO(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
-	patch, err := api.Named[api.OrganizationChange](map[string]any{"sign_in": map[string]bool{"require_sso": false}})
-	if err != nil {
-		return api.Organization{}, err
-	}
 	at.Authority = api.Owner // as which an emergency address does this one thing
-	return s.updateOrganization(ctx, at, patch)
+	return s.changeOrganization(ctx, at, `{"sign_in":{"require_sso":false}}`)
 }
 
 // pinAlgorithm has a connection keep to the signing algorithm that its provider offered, or to the one that it keeps to and forget
@@ -515,12 +510,4 @@ func validateSecret(secret seal.Secret, expires *time.Time, expiresField string,
 		return directory.Errorf(directory.KindInvalid, expiresField, "%s must be in the future", expiresField)
 	}
 	return nil
-}
-
-func count[T any](rows iter.Seq[T]) int {
-	n := 0
-	for range rows {
-		n++
-	}
-	return n
 }

@@ -31,7 +31,7 @@ type connectionRequestFields struct {
 
 func connectionRequestFieldsOf(in *api.RequestFields) connectionRequestFields {
 	return connectionRequestFields{
-		registration: registrationOf(&in.Registration, in.ClientSecret), domains: foldAll(in.Domains), breakGlass: foldAddresses(in.BreakGlass),
+		registration: registrationOf(&in.Registration, in.ClientSecret), domains: ledger.Each(in.Domains, foldDomain), breakGlass: ledger.Each(in.BreakGlass, foldAddress),
 		phone: phoneOf(in.Phone), directorySync: in.DirectorySync, freeDomains: in.FreeDomains,
 	}
 }

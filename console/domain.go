@@ -110,7 +110,7 @@ func (s *Service) domainClaim(ctx context.Context, at api.At) (domainClaim, erro
 // keeps its record. Errors: KindInvalid for what nobody can own or prove, KindNotFound, KindConflict when it is another
 // organization's, KindTooLarge.
 func (s *Service) claimDomain(ctx context.Context, at api.At, in api.NewDomain) (api.Domain, error) {
-	at.ID = foldAll([]string{in.Name})[0]
+	at.ID = foldDomain(in.Name)
 	if err := provable("name", at.ID); err != nil {
 		return api.Domain{}, err
 	}

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"iter"
 	"reflect"
 	"regexp"
 	"slices"
@@ -63,13 +62,13 @@ func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 // chooseForOrganization gives an organization the chosen fields; the slices of the record that it came from are never written.
 func chooseForOrganization(org *directory.Organization, in *api.OrganizationFields) (err error) {
 	copyAlike(&org.OrganizationFields, in)
-	org.Name, org.Domains = strings.TrimSpace(in.Name), foldAll(in.Domains)
+	org.Name, org.Domains = strings.TrimSpace(in.Name), ledger.Each(in.Domains, foldDomain)
 	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
 	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
 		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
 	}
-	org.BreakGlass, org.Phone, org.RootEmail = foldAddresses(in.BreakGlass), phoneOf(in.Phone), ""
+	org.BreakGlass, org.Phone, org.RootEmail = ledger.Each(in.BreakGlass, foldAddress), phoneOf(in.Phone), ""
 	if in.Root != nil {
 		org.RootEmail = foldAddress(in.Root.Email)
 	}
@@ -174,7 +173,7 @@ func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.Organ
 		return api.Organizations{}, nil
 	}
 	search := directory.Fold(strings.TrimSpace(in.Search))
-	rest := ledger.Where(organizations(view), func(o *directory.Organization) bool {
+	rest := ledger.Where(ledger.Show(view.Organizations(), (*state.Organization).Record), func(o *directory.Organization) bool {
 		return string(o.ID) > after && at.ActsIn(string(o.ID)) && mentions(o, search)
 	})
 	page, next := ledger.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
@@ -189,17 +188,6 @@ func mentions(o *directory.Organization, text string) bool {
 
 // organizationID is what seal.NewID makes.
 var organizationID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
-
-// organizations iterates over the organizations of the region by id.
-func organizations(view *state.View) iter.Seq[*directory.Organization] {
-	return func(yield func(*directory.Organization) bool) {
-		for o := range view.Organizations() {
-			if !yield(o.Record()) {
-				return
-			}
-		}
-	}
-}
 
 // updateOrganization changes the named fields; an owner may change some of them. Errors as for createOrganization, KindNotFound, and
 // KindConflict when SCIM cannot take the step: directory.ProvisioningState.May does not allow it, or sign-in is not live yet.
@@ -311,20 +299,8 @@ func validateOrganization(org *directory.Organization) error {
 
 func foldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
-func foldAddresses(addresses []string) []string {
-	folded := make([]string, len(addresses))
-	for i, address := range addresses {
-		folded[i] = foldAddress(address)
-	}
-	return folded
-}
-
-func foldAll(domains []string) []string {
-	folded := make([]string, len(domains))
-	for i, domain := range domains {
-		folded[i] = asciiDomain(strings.Map(lowerASCII, strings.TrimSpace(domain)))
-	}
-	return folded
+func foldDomain(domain string) string {
+	return asciiDomain(strings.Map(lowerASCII, strings.TrimSpace(domain)))
 }
 
 // asciiDomain returns the ASCII form of a domain that is written as it is spoken (IDNA), such as bücher.example. One whose letters only look

@@ -2,6 +2,7 @@ package console
 
 import (
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,15 +52,7 @@ func (p *person) is(id directory.ResourceID, names ...string) bool {
 		}
 	}
 	return p.look(id, func(user *directory.User) bool {
-		if user.UserNameKey == p.key || directory.Fold(user.DisplayName) == p.key {
-			return true
-		}
-		for _, email := range user.Emails {
-			if email == p.key {
-				return true
-			}
-		}
-		return false
+		return user.UserNameKey == p.key || directory.Fold(user.DisplayName) == p.key || slices.Contains(user.Emails, p.key)
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/console/ledger"
 	"domicile/internal/api"
 )
 
@@ -31,13 +32,7 @@ func sheetOf[T any](name string, rows iter.Seq[T]) api.Download {
 			s.columns = append(s.columns, field)
 		}
 	}
-	s.rows = func(yield func(reflect.Value) bool) {
-		for row := range rows {
-			if !yield(reflect.ValueOf(row)) {
-				return
-			}
-		}
-	}
+	s.rows = ledger.Show(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
 	return api.Download{Name: name, Write: s.writeCSV}
 }
 
@@ -82,11 +77,7 @@ func cellOf(v any) string {
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case []api.AuditChange:
-		changes := make([]string, len(v))
-		for i, change := range v {
-			changes[i] = change.String()
-		}
-		return asText(strings.Join(changes, "; "))
+		return asText(strings.Join(ledger.Each(v, api.AuditChange.String), "; "))
 	default: // a number, or a truth
 		return fmt.Sprint(v)
 	}

@@ -60,11 +60,11 @@ func (s *Service) TryConnectionRequest(ctx context.Context, at api.At) (*Trial, 
 		return nil, err
 	}
 	at.Authority = api.Operator // the caller was checked above
-	if _, err := there.getConnectionRequest(ctx, at, api.None{}); directory.KindOf(err) == directory.KindNotFound {
+	request, err := there.getConnectionRequest(ctx, at, api.None{})
+	if directory.KindOf(err) == directory.KindNotFound {
 		_, err := there.switchConnection(true)(ctx, at, api.None{})
 		return t, err
 	}
-	request, err := there.getConnectionRequest(ctx, at, api.None{})
 	for _, step := range []directory.ConnectionRequestStep{directory.StepSubmit, directory.StepApprove, directory.StepActivate, directory.StepEnable} {
 		if err != nil {
 			return nil, err
@@ -93,9 +93,9 @@ func (s *Service) previewSignIn(ctx context.Context, at api.At, in api.SignInTri
 	case api.SignInTrial{}:
 		err = oneChange()
 	case api.SignInTrial{RequireSSO: true}:
-		err = there.changeOrganization(ctx, at, `{"sign_in":{"require_sso":true}}`)
+		_, err = there.changeOrganization(ctx, at, `{"sign_in":{"require_sso":true}}`)
 	case api.SignInTrial{Suspended: true}:
-		err = there.changeOrganization(ctx, at, `{"suspended":true}`)
+		_, err = there.changeOrganization(ctx, at, `{"suspended":true}`)
 	case api.SignInTrial{Disable: in.Disable}:
 		at.ID = in.Disable
 		_, err = there.takeStep(ctx, at, directory.StepDisable, api.ConnectionRequestApproval{})
@@ -120,13 +120,12 @@ func oneChange() error {
 	return directory.Errorf(directory.KindInvalid, "", "say one change: require_sso, disable_request, disable_connection, delete_domain or suspended")
 }
 
-func (s *Service) changeOrganization(ctx context.Context, at api.At, document string) error {
+func (s *Service) changeOrganization(ctx context.Context, at api.At, document string) (api.Organization, error) {
 	var patch api.Patch[api.OrganizationChange]
 	if err := patch.UnmarshalJSON([]byte(document)); err != nil {
-		return err
+		return api.Organization{}, err
 	}
-	_, err := s.updateOrganization(ctx, at, patch)
-	return err
+	return s.updateOrganization(ctx, at, patch)
 }
 
 func compareSignIn(before, after *state.Organization, now directory.Time) api.SignInPreview {

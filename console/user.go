@@ -103,7 +103,7 @@ func askedFor(view *state.View, o *state.Organization, in *api.UserQuery) (userQ
 		source: sourceOf(in.Source), active: in.Active, prefix: directory.Fold(in.Prefix), named: directory.Fold(in.Named),
 		search: directory.Fold(strings.TrimSpace(in.Search)), Filter: access.Filter{Role: directory.RoleID(in.Role)}, reference: in.ReferenceID,
 	}
-	if _, known := view.Role(q.Role); !known && q.Role != "" && q.Role.Rank() == 0 {
+	if q.Role != "" && !view.HasRole(q.Role) {
 		return q, directory.Errorf(directory.KindInvalid, "role", "there is no role %q", q.Role)
 	}
 	if address, err := text.Email(in.Named); err == nil && address != "" && !anybody(usersNamed(o, q.named, "")) {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
+	"domicile/internal/seal"
 	"domicile/internal/ui"
 	"domicile/oidc/local"
 )
@@ -118,6 +120,6 @@ func (a *server) renewCodes(c *gin.Context, p local.Person, _ func(string) strin
 		return err
 	}
 	return a.show(c, http.StatusOK, ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Email: made.Email, Codes: revealed(made.Recovery), Where: made.Where, Link: pathKeys, Action: "I have saved them",
+		Frame: a.frame("Recovery codes"), Email: made.Email, Codes: ledger.Each(made.Recovery, seal.Secret.Reveal), Where: made.Where, Link: pathKeys, Action: "I have saved them",
 	})
 }

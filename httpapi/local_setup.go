@@ -6,6 +6,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console/ledger"
 	"domicile/httpapi/limit"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
@@ -99,7 +100,7 @@ func (a *server) showMade(c *gin.Context, made local.Enrolled, next string) erro
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Passkey: made.Passkey, Email: made.Email, Codes: revealed(made.Recovery),
+		Frame: a.frame("Recovery codes"), Passkey: made.Passkey, Email: made.Email, Codes: ledger.Each(made.Recovery, seal.Secret.Reveal),
 		Where: made.Where,
 		Link:  next, Action: "I have saved them: sign in",
 	}
@@ -107,12 +108,4 @@ func (a *server) showMade(c *gin.Context, made local.Enrolled, next string) erro
 		page.Next = local.SetupPath + made.Next
 	}
 	return a.show(c, http.StatusOK, page)
-}
-
-func revealed(codes []seal.Secret) []string {
-	texts := make([]string, len(codes))
-	for i, code := range codes {
-		texts[i] = code.Reveal()
-	}
-	return texts
 }

@@ -16,6 +16,7 @@ import (
 
 	"domicile/console"
 	"domicile/console/brand"
+	"domicile/console/ledger"
 	"domicile/console/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
@@ -109,13 +110,9 @@ func (a *server) engine() (*gin.Engine, error) {
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
 	engine.HandleMethodNotAllowed = true
-	engine.UseRawPath = true // an escaped slash in an id is part of the id, not a way to another route
-	proxies := make([]string, len(a.TrustedProxies))
-	for i, prefix := range a.TrustedProxies {
-		proxies[i] = prefix.String()
-	}
+	engine.UseRawPath = true                          // an escaped slash in an id is part of the id, not a way to another route
 	engine.RemoteIPHeaders = []string{a.ClientHeader} // a client could send any other
-	if err := engine.SetTrustedProxies(proxies); err != nil {
+	if err := engine.SetTrustedProxies(ledger.Each(a.TrustedProxies, netip.Prefix.String)); err != nil {
 		return nil, fmt.Errorf("trusted proxies: %w", err)
 	}
 	routes := a.routes()

@@ -149,7 +149,7 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	if query.Get("iss") != connection.Issuer {
 		return "", refuse(ReasonResponseIssuer, nil)
 	}
-	origin := originOf(connection.Issuer)
+	origin := directory.Origin(connection.Issuer)
 	if strings.ContainsAny(origin, " ;,*'\"") {
 		origin = "'none'" // a policy is made of it
 	}

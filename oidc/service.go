@@ -4,8 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
-	"net/url"
-	"strings"
 	"sync"
 	"time"
 
@@ -130,12 +128,3 @@ func (s *Service) cookie(name string) string {
 }
 
 func (s *Service) now() directory.Time { return directory.Time(s.deps.Now().UnixMicro()) }
-
-// originOf cuts an absolute URL down to scheme and authority.
-func originOf(address string) string {
-	u, err := url.Parse(address)
-	if err != nil {
-		return ""
-	}
-	return strings.ToLower(u.Scheme) + "://" + strings.ToLower(u.Host)
-}

@@ -75,10 +75,8 @@ func sourcesOf(o *state.Organization, id directory.TeamID, now directory.Time) [
 
 // groupsOf lists the groups that lead to a team.
 func groupsOf(o *state.Organization, id directory.TeamID) (groups []*directory.Group) {
-	if g, ok := o.GroupOfTeam(id); ok {
-		if _, made := o.Rules().TeamOf(g); made {
-			groups = append(groups, g)
-		}
+	if g, made := makerOf(o, id); made {
+		groups = append(groups, g)
 	}
 	if o.Rules().Settings().Waiting {
 		return groups

@@ -175,7 +175,7 @@ func (n *naming) roles(field string, list []api.GroupRole) []directory.GroupRole
 	mappings := make([]directory.GroupRole, len(list))
 	for i, m := range list {
 		mappings[i] = directory.GroupRole{Group: n.group(field, m.Group, m.Name), Role: directory.RoleID(m.Role)}
-		if _, ok := n.view.Role(mappings[i].Role); !ok && mappings[i].Role.Rank() == 0 {
+		if !n.view.HasRole(mappings[i].Role) {
 			n.fail(field, "there is no role %q", m.Role)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
@@ -24,10 +25,8 @@ func compare(a, b *Team) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Comp
 
 // Find finds a team.
 func Find(o *state.Organization, id directory.TeamID) (Team, bool) {
-	if group, ok := o.GroupOfTeam(id); ok {
-		if _, made := o.Rules().TeamOf(group); made {
-			return withTwin(o, ofGroup(o, group, id)), true
-		}
+	if group, made := makerOf(o, id); made {
+		return withTwin(o, ofGroup(o, group, id)), true
 	}
 	kept, ok := o.KeptTeam(id)
 	if !ok {
@@ -110,16 +109,16 @@ func from(o *state.Organization, key string) iter.Seq[Team] {
 
 // keptOnly iterates over the kept teams that no group makes.
 func keptOnly(o *state.Organization, key string) iter.Seq[Team] {
-	return func(yield func(Team) bool) {
-		for kept := range o.KeptTeamsFromName(key) {
-			if group, ok := o.GroupOfTeam(kept.ID); ok {
-				if _, made := o.Rules().TeamOf(group); made {
-					continue
-				}
-			}
-			if !yield(ofKept(kept)) {
-				return
-			}
-		}
+	return ledger.Show(ledger.Where(o.KeptTeamsFromName(key), func(kept *directory.Team) bool {
+		_, made := makerOf(o, kept.ID)
+		return !made
+	}), ofKept)
+}
+
+// makerOf finds the group that makes a team now.
+func makerOf(o *state.Organization, id directory.TeamID) (group *directory.Group, made bool) {
+	if group, made = o.GroupOfTeam(id); made {
+		_, made = o.Rules().TeamOf(group)
 	}
+	return group, made
 }

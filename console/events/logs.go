@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -48,30 +49,20 @@ func (f *firstAfter) take(log iter.Seq[Placed]) {
 
 // takeLogs adds from an organization's logs, from a seq on.
 func (f *firstAfter) takeLogs(o *state.Organization, seq uint64) {
-	f.take(each(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record(), placeAudit, row) }))
-	f.take(each(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
-	f.take(each(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+	f.take(ledger.Show(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record(), placeAudit, row) }))
+	f.take(ledger.Show(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+	f.take(ledger.Show(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
 }
 
 // takeAllLogs adds from the region's own log, and from those of all organizations.
 func (f *firstAfter) takeAllLogs(view *state.View) {
-	f.take(each(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
+	f.take(ledger.Show(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
 	for o := range view.Organizations() {
 		seq := f.after.Seq
 		if move := view.Move(o.Record().ID); move.State == directory.MoveArrived { // earlier rows have positions of another cluster
 			seq = max(seq, move.Version)
 		}
 		f.takeLogs(o, seq)
-	}
-}
-
-func each[T any](rows iter.Seq[T], show func(T) Placed) iter.Seq[Placed] {
-	return func(yield func(Placed) bool) {
-		for row := range rows {
-			if !yield(show(row)) {
-				return
-			}
-		}
 	}
 }
 

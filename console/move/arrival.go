@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -64,10 +65,7 @@ func (s *Service) arrive(ctx context.Context, at api.At, in api.Import) (api.Arr
 			return api.Arrival{}, err
 		}
 	}
-	done := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Tasks: x.Tasks}
-	for range o.AllUsers() {
-		done.Users++
-	}
+	done := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: ledger.Count(o.AllUsers()), Tasks: x.Tasks}
 	switch {
 	case x.Copy:
 		done.Outcome = "copied"

@@ -375,12 +375,7 @@ func connections(then, now side) (steps []step) {
 	return steps
 }
 
-func connectionName(c *directory.Connection) string {
-	if c.Name != "" {
-		return c.Name
-	}
-	return c.Issuer
-}
+func connectionName(c *directory.Connection) string { return cmp.Or(c.Name, c.Issuer) }
 
 func putConnection(old *directory.Connection) func(side) command.Payload {
 	return func(now side) command.Payload {

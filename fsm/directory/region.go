@@ -24,8 +24,11 @@ const (
 )
 
 // Origin returns scheme and authority of the sign-in page.
-func (r *Region) Origin() string {
-	u, err := url.Parse(r.LoginURL)
+func (r *Region) Origin() string { return Origin(r.LoginURL) }
+
+// Origin cuts an absolute URL down to scheme and authority.
+func Origin(address string) string {
+	u, err := url.Parse(address)
 	if err != nil {
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -63,17 +64,9 @@ func several[T comparable](from, mine, now []T) []T {
 
 // bare and bareTeams leave out what answers say besides.
 func bare(rules []api.GroupRole) []api.GroupRole {
-	return each(rules, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
+	return ledger.Each(rules, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
 }
 
 func bareTeams(rules []api.GroupTeam) []api.GroupTeam {
-	return each(rules, func(r api.GroupTeam) api.GroupTeam { return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role} })
-}
-
-func each[T any](list []T, change func(T) T) []T {
-	changed := make([]T, len(list))
-	for i, one := range list {
-		changed[i] = change(one)
-	}
-	return changed
+	return ledger.Each(rules, func(r api.GroupTeam) api.GroupTeam { return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role} })
 }

@@ -3,6 +3,7 @@ package pages
 import (
 	"slices"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -31,11 +32,7 @@ func spansWith(present int64, usual ...int64) []Span {
 		usual = append(usual, present)
 		slices.Sort(usual)
 	}
-	spans := make([]Span, len(usual))
-	for i, s := range usual {
-		spans[i] = Span{s, s == present}
-	}
-	return spans
+	return ledger.Each(usual, func(s int64) Span { return Span{s, s == present} })
 }
 
 const hour, day = 3600, 24 * 3600 // seconds

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/idp"
@@ -52,10 +53,7 @@ type emergencyAddress struct {
 }
 
 func emergencyAddresses(v *Visit, addresses []string) ([]emergencyAddress, error) {
-	all := make([]emergencyAddress, len(addresses))
-	for i, address := range addresses {
-		all[i].Email = address
-	}
+	all := ledger.Each(addresses, func(address string) emergencyAddress { return emergencyAddress{Email: address} })
 	if len(addresses) == 0 || !api.Do.ListCredentials.May(v.Caller) {
 		return all, nil
 	}
