@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"domicile/internal/text"
 	"domicile/scim/schema"
 )
 
@@ -74,18 +75,6 @@ func appendTag(out []byte, version uint64) []byte {
 	return append(out, '"')
 }
 
-// matches compares a header's list of tags weakly (RFC 9110 §8.8.3.2); * matches everything.
-func matches(header string, version uint64) bool {
-	present := strconv.FormatUint(version, 10)
-	for tag := range strings.SplitSeq(header, ",") {
-		tag = strings.TrimSpace(tag)
-		if tag == "*" || strings.Trim(strings.TrimPrefix(tag, "W/"), `"`) == present {
-			return true
-		}
-	}
-	return false
-}
-
 // met refuses a write whose If-Match names another version.
 func (c Conditions) met(version uint64) error {
 	if c.IfMatch == "" || matches(c.IfMatch, version) {
@@ -116,4 +105,9 @@ func (c Conditions) prefers(preference string) bool {
 		}
 	}
 	return false
+}
+
+// matches reports whether a header's list of tags has a version.
+func matches(header string, version uint64) bool {
+	return text.NamesTag(header, strconv.FormatUint(version, 10))
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/gin-gonic/gin"
+
+	"domicile/internal/text"
 )
 
 // WriteJSON answers with one JSON value. A client that has hung up is no error.
@@ -43,23 +45,12 @@ func AnswerOnce(c *gin.Context, v any) error {
 	sum := sha256.Sum256(body)
 	tag := base64.RawURLEncoding.EncodeToString(sum[:12])
 	c.Writer.Header()["Etag"] = []string{`"` + tag + `"`}
-	if names(strings.Join(c.Request.Header.Values("If-None-Match"), ","), tag) {
+	if text.NamesTag(strings.Join(c.Request.Header.Values("If-None-Match"), ","), tag) {
 		c.Writer.WriteHeader(http.StatusNotModified)
 		return nil
 	}
 	write(c, http.StatusOK, "application/json", body)
 	return nil
-}
-
-// names reports whether a list of tags has one, which a proxy may have made weak (RFC 9110 §13.1.2).
-func names(list, tag string) bool {
-	for one := range strings.SplitSeq(list, ",") {
-		one = strings.TrimSpace(one)
-		if one == "*" || strings.Trim(strings.TrimPrefix(one, "W/"), `"`) == tag {
-			return true
-		}
-	}
-	return false
 }
 
 // Created answers 201 with Location; the error is always nil.

@@ -48,7 +48,7 @@ func (n Present) match(o schema.Object) bool { return present(n.Ref, o) }
 
 // present is the meaning of pr.
 func present(ref schema.Ref, o schema.Object) bool {
-	return some(ref, o, func(v any) bool { return !target(ref).Empty(v) })
+	return some(ref, o, func(v any) bool { return !ref.Target().Empty(v) })
 }
 
 func (n ValuePath) match(o schema.Object) bool {
@@ -111,14 +111,6 @@ func someOf(sub *schema.Attribute, v any, test func(any) bool) bool {
 	return ok && test(inner)
 }
 
-// target is the attribute whose value is compared.
-func target(ref schema.Ref) *schema.Attribute {
-	if ref.Sub != nil {
-		return ref.Sub
-	}
-	return ref.Attr
-}
-
 // holds compares one stored value with the operand.
 func (n Compare) holds(op Op, v any) bool {
 	switch stored := v.(type) {
@@ -132,7 +124,7 @@ func (n Compare) holds(op Op, v any) bool {
 			at, ok := schema.ParseTime(stored)
 			return ok && ordered(op, at.Compare(n.when))
 		}
-		if target(n.Ref).CaseExact {
+		if n.Ref.Target().CaseExact {
 			return compareText(op, stored, n.folded)
 		}
 		if op == Co {

@@ -69,7 +69,7 @@ type Compare struct {
 // setText makes a text the operand.
 func (n *Compare) setText(text string) {
 	n.Value, n.folded = text, text
-	if !target(n.Ref).CaseExact {
+	if !n.Ref.Target().CaseExact {
 		n.folded = schema.Fold(text)
 	}
 }

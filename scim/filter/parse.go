@@ -193,7 +193,7 @@ func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 
 // secret reports whether a value, or what it is part of, is never shown.
 func secret(ref schema.Ref) bool {
-	return ref.Attr.Returned == schema.ReturnedNever || target(ref).Returned == schema.ReturnedNever
+	return ref.Attr.Returned == schema.ReturnedNever || ref.Target().Returned == schema.ReturnedNever
 }
 
 // elementAttribute finds a sub-attribute, which may be named with its attribute
@@ -338,14 +338,14 @@ const notInLiterals = "%&;{}<>`´" + doubleQuotes + singleQuotes
 
 // bind checks that a comparison makes sense and prepares its operand.
 func (p *parser) bind(ref schema.Ref, op Op, v any, text string) (Node, error) {
-	if a := target(ref); a.Type == schema.TypeComplex {
+	if a := ref.Target(); a.Type == schema.TypeComplex {
 		value := a.Sub("value")
 		if value == nil {
 			return nil, errors.New(ref.String() + " is complex and has no value; name a sub-attribute")
 		}
 		ref.Sub = value
 	}
-	a := target(ref)
+	a := ref.Target()
 	n := Compare{Ref: ref, Op: op, Value: v}
 	if v == nil {
 		if op != Eq && op != Ne {

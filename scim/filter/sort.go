@@ -27,7 +27,7 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 	if !ok || ref.Attr == nil || secret(ref) {
 		return Sort{}, schema.Fail(schema.InvalidPath, "", "sortBy: %s", rt.Unresolved(sortBy))
 	}
-	if a := target(ref); a.Type == schema.TypeComplex {
+	if a := ref.Target(); a.Type == schema.TypeComplex {
 		if ref.Sub = a.Sub("value"); ref.Sub == nil {
 			return Sort{}, schema.Fail(schema.InvalidPath, "", "sortBy: %s is complex; name a sub-attribute", ref)
 		}
@@ -125,7 +125,7 @@ func preferred(v any) any {
 func (s Sort) key(v any) Key {
 	switch v := v.(type) {
 	case string:
-		a := target(s.ref)
+		a := s.ref.Target()
 		if a.Type == schema.TypeDateTime {
 			if at, ok := schema.ParseTime(v); ok {
 				return Key{present: true, text: at.UTC().Format("2006-01-02T15:04:05.000000000")}

@@ -44,7 +44,7 @@ func writable(v verb, path filter.Path) error {
 			return schema.Fail(schema.Mutability, path.String(), "%s is readOnly; the server sets it", path)
 		}
 	}
-	if v == remove && last(path).Required && path.Filter == nil {
+	if v == remove && path.Target().Required && path.Filter == nil {
 		return schema.Fail(schema.Mutability, path.String(), "%s is required and cannot be removed", path)
 	}
 	return nil
@@ -136,7 +136,7 @@ func (c *compiler) target(v verb, path filter.Path, value any) error {
 		return schema.Fail(lost[v], path.String(), "%s is always true or false and cannot be taken away; replace it by one of them", path)
 	}
 	if v == remove && s.given && s.value == nil {
-		if last(path).MultiValued {
+		if path.Target().MultiValued {
 			return nil // to remove none of a list is nothing
 		}
 		s.given = false
@@ -147,15 +147,7 @@ func (c *compiler) target(v verb, path filter.Path, value any) error {
 
 // isList tells a path that leads to a list as a whole.
 func isList(path filter.Path) bool {
-	return last(path).MultiValued && (path.Sub != nil || path.Filter == nil)
-}
-
-// last is the attribute that the value of an operation belongs to.
-func last(path filter.Path) *schema.Attribute {
-	if path.Sub != nil {
-		return path.Sub
-	}
-	return path.Attr
+	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
 // says reports whether a value means something to its operation. Where a list is
@@ -178,7 +170,7 @@ func isLone(value any) bool {
 
 // canonical reads a step's value as what the path leads to.
 func (c *compiler) canonical(s step, value any) (any, error) {
-	name, a := s.path.String(), last(s.path)
+	name, a := s.path.String(), s.path.Target()
 	switch {
 	case s.verb == remove && !s.given:
 		return nil, nil // remove has no value (RFC 7644 §3.5.2.2)

@@ -23,16 +23,6 @@ var typeNames = [...]string{"string", "boolean", "decimal", "integer", "dateTime
 // String returns the name used in schema documents.
 func (t Type) String() string { return typeNames[t] }
 
-// TypeNamed is the inverse of Type.String; ok is false for an unknown name.
-func TypeNamed(name string) (t Type, ok bool) {
-	for i, n := range typeNames {
-		if strings.EqualFold(n, name) {
-			return Type(i), true
-		}
-	}
-	return 0, false
-}
-
 // Mutable says who may change an attribute (RFC 7643 §7). The zero value is
 // readWrite.
 type Mutable uint8

@@ -1,6 +1,9 @@
 package schema
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // Ref is an attribute reference that was resolved against a resource type
 // (RFC 7644 §3.10). Attr is nil when it names a schema as a whole.
@@ -11,6 +14,9 @@ type Ref struct {
 	Attr *Attribute
 	Sub  *Attribute
 }
+
+// Target returns the attribute that has the value: the sub-attribute, if there is one.
+func (r Ref) Target() *Attribute { return cmp.Or(r.Sub, r.Attr) }
 
 // String returns the canonical spelling: emails.value, or for extensions
 // urn:…:User:manager.value.

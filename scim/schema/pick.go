@@ -70,29 +70,10 @@ func skipString(s string, at int) int {
 	}
 }
 
-// Text returns what Pick gives for one text of the core schema. It finds those
-// that stand before all objects but the name by a search for theirs, which takes
-// a fraction of the time.
+// Text returns what Pick gives for one text of the core schema.
 func Text(stored, name string) (text string, ok bool) {
-	_, members, _ := strings.Cut(stored, "]") // behind schemas
-	before, after, found := strings.Cut(members, name)
-	if !found {
-		return "", false
-	}
-	if strings.HasSuffix(before, `,"`) && strings.HasPrefix(after, `":"`) && !opens(before) {
-		r := jsonReader{s: after, pos: len(`":`)}
-		text, err := r.string()
-		return text, err == nil
-	}
 	o := Object{}
 	_ = Pick(stored, []string{name}, o)
 	text, ok = o[name].(string)
 	return text, ok
-}
-
-// opens reports whether another object than the name begins in a part of a stored
-// resource. Within texts quotes have a backslash, so none looks like a member.
-func opens(members string) bool {
-	before, rest, found := strings.Cut(members, "{")
-	return found && (!strings.HasSuffix(before, `"name":`) || strings.Contains(rest, "{"))
 }

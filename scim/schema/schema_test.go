@@ -158,17 +158,6 @@ func TestDiscovery(t *testing.T) {
 	}
 }
 
-func TestTypeNamed(t *testing.T) {
-	for i := range typeNames {
-		if got, ok := TypeNamed(strings.ToUpper(Type(i).String())); !ok || got != Type(i) {
-			t.Errorf("%s: %v", Type(i), got)
-		}
-	}
-	if _, ok := TypeNamed("text"); ok {
-		t.Error("text is no type")
-	}
-}
-
 func TestFold(t *testing.T) {
 	for _, pair := range [][2]string{{"ABC", "abc"}, {"Straße", "STRASSE"}, {"É", "e\u0301"}, {"ΑΣ", "ας"}} {
 		if Fold(pair[0]) != Fold(pair[1]) {
