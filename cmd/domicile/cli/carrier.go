@@ -89,9 +89,9 @@ func (c *carrier) move(ctx context.Context) error {
 	}
 	switch move.State {
 	case "left":
-		return c.printMove(c.cmd, &move)
+		return c.print(c.cmd.OutOrStdout(), &move, moveTable(&move))
 	case "requested":
-		return errors.Join(c.printMove(c.cmd, &move),
+		return errors.Join(c.print(c.cmd.OutOrStdout(), &move, moveTable(&move)),
 			errors.New("nothing has moved yet: an owner has to consent, under Hosting region in the console; then run this command again"))
 	case "consented":
 		c.cmd.PrintErrln("Copying while the organization keeps working")

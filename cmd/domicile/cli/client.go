@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -59,7 +60,7 @@ func (t *target) client() (*client, error) {
 	if t.region != "" {
 		return nil, Usagef("--region goes with --dev")
 	}
-	address, file := orEnv(t.url, "DOMICILE_URL"), orEnv(t.tokenFile, "DOMICILE_TOKEN_FILE")
+	address, file := cmp.Or(t.url, os.Getenv("DOMICILE_URL")), cmp.Or(t.tokenFile, os.Getenv("DOMICILE_TOKEN_FILE"))
 	if address == "" || file == "" {
 		return nil, Usagef("say which region: --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or --dev DIR")
 	}
@@ -101,13 +102,6 @@ func (t *target) devClient() (*client, error) {
 		known = append(known, region.ID)
 	}
 	return nil, Usagef("the dev installation has no region %q, only %s", t.region, strings.Join(known, ", "))
-}
-
-func orEnv(value, name string) string {
-	if value != "" {
-		return value
-	}
-	return os.Getenv(name)
 }
 
 // client speaks to the administration API of one region.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"strconv"
 	"strings"
@@ -75,12 +76,7 @@ func asMembers(body any) (map[string]any, error) {
 	}
 	var members map[string]any
 	err = json.Unmarshal(text, &members)
-	for name, value := range members {
-		if value == nil {
-			delete(members, name)
-		}
-	}
-	delete(members, "client_secret")
+	maps.DeleteFunc(members, func(name string, value any) bool { return value == nil || name == "client_secret" })
 	return members, err
 }
 

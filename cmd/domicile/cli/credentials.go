@@ -37,10 +37,7 @@ func newCredentialsDeleteCommand(t *target) *cobra.Command {
 			if at := slices.IndexFunc(all, func(held api.Credentials) bool { return strings.EqualFold(held.Email, id) }); at >= 0 {
 				id = all[at].ID
 			}
-			if _, err := call(t, cmd, api.Do.DeleteCredentials, []string{args[0], id}, nil); err != nil {
-				return err
-			}
-			return t.Done(cmd.OutOrStdout(), "Passkeys and recovery codes are gone.")
+			return t.do(cmd, api.Do.DeleteCredentials.Row, []string{args[0], id}, nil, "Passkeys and recovery codes are gone.")
 		},
 	}
 }
@@ -50,10 +47,7 @@ func newCredentialsMailCommand(t *target) *cobra.Command {
 		Use: "mail ORGANIZATION EMAIL", Short: "Mail an address the link to set up passkeys and recovery codes",
 		Args: Arguments(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := call(t, cmd, api.Do.MailSetup, args[:1], api.SetupMail{Email: args[1]}); err != nil {
-				return err
-			}
-			return t.Done(cmd.OutOrStdout(), "A link is on its way to %s; it works for 24 hours, and once.", args[1])
+			return t.do(cmd, api.Do.MailSetup.Row, args[:1], api.SetupMail{Email: args[1]}, "A link is on its way to %s; it works for 24 hours, and once.", args[1])
 		},
 	}
 }

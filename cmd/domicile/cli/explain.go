@@ -11,6 +11,7 @@ import (
 
 func newExplainCommand() *cobra.Command {
 	t := new(target)
+	n := accessNoun(t)
 	cmd := &cobra.Command{
 		Use: "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]", Short: "Tell somebody's roles and teams, and why they have each, or do not have one",
 		Args:    Arguments(cobra.RangeArgs(2, 3)),
@@ -19,25 +20,15 @@ func newExplainCommand() *cobra.Command {
 			if len(args) == 3 {
 				return t.explainOne(cmd, args)
 			}
-			return t.showAccess(cmd, api.Do.GetUserAccess.Row, args, nil)
+			return n.show(cmd, api.Do.GetUserAccess.Row, args, nil)
 		},
 	}
 	t.flags(cmd)
 	return cmd
 }
 
-// showAccess is a command whose operation returns a user's access.
-func showAccess[In any](t *target, verb string, o api.Operation[In, api.UserAccess], short string) *cobra.Command {
-	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error { return t.showAccess(cmd, o.Row, args, in) })
-}
-
-// showAccess runs an operation that returns a user's access, and prints it with the reasons.
-func (t *target) showAccess(cmd *cobra.Command, o api.Row, args []string, in any) error {
-	var access api.UserAccess
-	if err := t.send(cmd, o, args, in, &access); err != nil {
-		return err
-	}
-	return t.print(cmd.OutOrStdout(), access, explained(&access))
+func accessNoun(t *target) noun[api.UserAccess] {
+	return noun[api.UserAccess]{target: t, table: explained}
 }
 
 // explained shows access with its reasons.

@@ -84,3 +84,11 @@ func call[In, Out any](t *target, cmd *cobra.Command, o api.Operation[In, Out], 
 	err = t.send(cmd, o.Row, args, in, &out)
 	return out, err
 }
+
+// do is send for a command that says what was done.
+func (t *target) do(cmd *cobra.Command, o api.Row, args []string, in any, said string, values ...any) error {
+	if err := t.send(cmd, o, args, in, nil); err != nil {
+		return err
+	}
+	return t.Done(cmd.OutOrStdout(), said, values...)
+}

@@ -15,26 +15,17 @@ import (
 
 func newMappingCommand() *cobra.Command {
 	t := new(target)
+	n := noun[api.Access]{target: t, table: rulesInForce}
 	return group("mapping", "What the identity provider's groups lead to: teams and roles", t,
-		newMappingGetCommand(t), newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
-		newMappingUndoCommand(t), newMappingTakeOverCommand(t), newMappingWaitCommand(t), newMappingActivateCommand(t))
-}
-
-func newMappingGetCommand(t *target) *cobra.Command {
-	return &cobra.Command{
-		Use: "get ORGANIZATION", Short: "Show the rules in force", Args: Arguments(cobra.ExactArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			access, err := call(t, cmd, api.Do.GetAccess, args[:1], nil)
-			if err != nil {
-				return err
-			}
-			return t.print(cmd.OutOrStdout(), access, table{rows: rulesInForce(&access)})
-		},
-	}
+		show(n, "get", api.Do.GetAccess, "Show the rules in force"),
+		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
+		newMappingUndoCommand(t), newMappingTakeOverCommand(n),
+		newWaitingCommand(t, "wait", "Receive groups, which give nothing until activate", true),
+		newWaitingCommand(t, "activate", "Let groups lead to teams and roles, after a look at what that changes", false))
 }
 
 // rulesInForce shows the rules of the active mode. Those of the other mode are in the file that export writes.
-func rulesInForce(a *api.Access) [][]string {
+func rulesInForce(a *api.Access) table {
 	mode := a.Mode
 	if a.Waiting {
 		mode += ", waiting: groups give nothing yet"
@@ -56,7 +47,7 @@ func rulesInForce(a *api.Access) [][]string {
 	for _, m := range roles {
 		rows = append(rows, []string{"role", groupOfRule(m.Name, m.GroupState) + " → " + m.Role})
 	}
-	return append(rows, []string{"everybody is", byDefault}, []string{"owner by group", yesOrNo(a.OwnerByGroup)})
+	return table{rows: append(rows, []string{"everybody is", byDefault}, []string{"owner by group", yesOrNo(a.OwnerByGroup)})}
 }
 
 // groupOfRule names the group of a rule, and marks it if it was deleted.
@@ -70,17 +61,13 @@ func groupOfRule(name string, is api.GroupState) string {
 	return name
 }
 
-func newMappingTakeOverCommand(t *target) *cobra.Command {
+func newMappingTakeOverCommand(n noun[api.Access]) *cobra.Command {
 	return &cobra.Command{
 		Use: "take-over ORGANIZATION [GROUP...]", Short: "Let groups take the place that deleted ones of the same name have in the rules",
 		Long: "For an identity provider that deletes a group and makes it again without its externalId. Without GROUP, all such groups.",
 		Args: Arguments(cobra.MinimumNArgs(1)), Example: "domicile mapping take-over acme IT",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			access, err := call(t, cmd, api.Do.TakeOverGroups, args[:1], api.TakeOver{Groups: args[1:]})
-			if err != nil {
-				return err
-			}
-			return t.print(cmd.OutOrStdout(), access, table{rows: rulesInForce(&access)})
+			return n.show(cmd, api.Do.TakeOverGroups.Row, args[:1], api.TakeOver{Groups: args[1:]})
 		},
 	}
 }
@@ -154,15 +141,7 @@ func meant(cmd *cobra.Command) *consent {
 	return how
 }
 
-// newMappingWaitCommand and newMappingActivateCommand are for a first connection.
-func newMappingWaitCommand(t *target) *cobra.Command {
-	return newWaitingCommand(t, "wait", "Receive groups, which give nothing until activate", true)
-}
-
-func newMappingActivateCommand(t *target) *cobra.Command {
-	return newWaitingCommand(t, "activate", "Let groups lead to teams and roles, after a look at what that changes", false)
-}
-
+// newWaitingCommand makes the commands for a first connection.
 func newWaitingCommand(t *target, verb, short string, waiting bool) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " ORGANIZATION", Short: short, Args: Arguments(cobra.ExactArgs(1))}
 	how := meant(cmd)
@@ -259,7 +238,7 @@ func (t *target) apply(cmd *cobra.Command, organization string, rules any, how *
 		refused, ok := errors.AsType[*apiError](err)
 		switch {
 		case err == nil:
-			return t.print(cmd.OutOrStdout(), access, table{rows: rulesInForce(&access)})
+			return t.print(cmd.OutOrStdout(), access, rulesInForce(&access))
 		case !ok || refused.Preview == nil:
 			return err
 		case how.yes:

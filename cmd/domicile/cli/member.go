@@ -61,10 +61,7 @@ func newMemberTransferCommand(t *target) *cobra.Command {
 				query.Set("to", to)
 				next = "Node " + to
 			}
-			if _, err := call(t, cmd, api.Do.TransferLeader, args, query); err != nil {
-				return err
-			}
-			return t.Done(cmd.OutOrStdout(), "%s leads now.", next)
+			return t.do(cmd, api.Do.TransferLeader.Row, args, query, "%s leads now.", next)
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "name or id of the node that is to lead (default: any voter that answers)")

@@ -17,26 +17,23 @@ import (
 // newMoveCommand has the single steps of a move: for owners, and for when no machine reaches both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
+	n := noun[api.MoveStatus]{target: t, table: moveTable}
 	return group("move", "The steps of an organization's move to another cluster; org move takes them all", t,
-		moveStep(t, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
+		show(n, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
 		newMoveDestinationCommand(t),
-		moveStepWith(t, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
-		moveStep(t, "consent", do.ConsentToMove, "Consent to a move, with a key of the organization"),
+		moveStepWith(n, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
+		show(n, "consent", do.ConsentToMove, "Consent to a move, with a key of the organization"),
 		say(t, "cancel", do.CancelMove, "", "No move of %s is under way now."),
-		moveStep(t, "freeze", do.FreezeMove, ""),
-		moveStep(t, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),
+		show(n, "freeze", do.FreezeMove, ""),
+		show(n, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
-		moveStepWith(t, "finish", do.FinishMove, "receipt", "`file` that move import wrote at the other cluster"),
+		moveStepWith(n, "finish", do.FinishMove, "receipt", "`file` that move import wrote at the other cluster"),
 		say(t, "discard", do.DeleteArchiveParts, "", "No parts of %s wait here now."),
 	)
 }
 
-func moveStep[In any](t *target, verb string, o api.Operation[In, api.MoveStatus], short string) *cobra.Command {
-	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error { return t.stepMove(cmd, o.Row, args, in) })
-}
-
 // moveStepWith is a step whose request is a file from the other cluster.
-func moveStepWith[In any](t *target, verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
+func moveStepWith[In any](n noun[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
 	cmd := &cobra.Command{Use: use(verb, o.Row), Short: o.Summary, Args: Arguments(cobra.ExactArgs(1))}
 	file := cmd.Flags().String(flag, "", usage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -47,7 +44,7 @@ func moveStepWith[In any](t *target, verb string, o api.Operation[In, api.MoveSt
 		if err != nil {
 			return err
 		}
-		return t.stepMove(cmd, o.Row, args, in)
+		return n.show(cmd, o.Row, args, in)
 	}
 	return cmd
 }
@@ -68,20 +65,12 @@ func readCarried[T any](cmd *cobra.Command, file string) (*T, error) {
 	return carried, nil
 }
 
-func (t *target) stepMove(cmd *cobra.Command, o api.Row, args []string, in any) error {
-	var move api.MoveStatus
-	if err := t.send(cmd, o, args, in, &move); err != nil {
-		return err
-	}
-	return t.printMove(cmd, &move)
-}
-
-func (t *target) printMove(cmd *cobra.Command, move *api.MoveStatus) error {
+func moveTable(move *api.MoveStatus) table {
 	rows := [][]string{{"state", move.State}}
 	if other := move.Other; other != nil {
 		rows = append(rows, []string{"since", dayOrNever(move.Modified)}, []string{"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL})
 	}
-	return t.print(cmd.OutOrStdout(), move, withTasks(rows, move.Tasks))
+	return withTasks(rows, move.Tasks)
 }
 
 func (t *target) printArrival(cmd *cobra.Command, a *api.Arrival) error {

@@ -15,10 +15,11 @@ import (
 type noun[T any] struct {
 	*target
 	columns  string                     // of a list, see listed
-	none     string                     // printed for an empty list
-	computed map[string]func(*T) string // computed columns, by header
-	first    string                     // labels of the rows that come first in the detail view
-	more     func(*T) [][]string        // extra rows of the detail view; nil: none
+	none     string                     // said where a list is empty
+	computed map[string]func(*T) string // cells of columns that are no member, by header
+	first    string                     // labels of what is told first of one of them
+	more     func(*T) [][]string        // rows about one of them that are no member; nil: none
+	table    func(*T) table             // shows one of them; nil: a row for each member
 }
 
 // commandFor creates the command for an operation. Its arguments are the path parameters, and its flags come from the tags of the request
@@ -70,10 +71,7 @@ func list[In, Out, T any](n noun[T], verb string, o api.Operation[In, Out], shor
 // say is a command that prints a confirmation, with its last argument for %s.
 func say[In, Out any](t *target, verb string, o api.Operation[In, Out], short, said string) *cobra.Command {
 	return commandFor(verb, o.Row, short, func(cmd *cobra.Command, args []string, in any) error {
-		if err := t.send(cmd, o.Row, args, in, nil); err != nil {
-			return err
-		}
-		return t.Done(cmd.OutOrStdout(), "%s", strings.Replace(said, "%s", strings.Join(args[max(0, len(args)-1):], ""), 1))
+		return t.do(cmd, o.Row, args, in, "%s", strings.Replace(said, "%s", strings.Join(args[max(0, len(args)-1):], ""), 1))
 	})
 }
 
@@ -88,6 +86,9 @@ func (n *noun[T]) show(cmd *cobra.Command, o api.Row, args []string, in any) err
 
 // print prints one resource.
 func (n *noun[T]) print(cmd *cobra.Command, one *T) error {
+	if n.table != nil {
+		return n.target.print(cmd.OutOrStdout(), one, n.table(one))
+	}
 	t := detailed(one)
 	if n.more != nil {
 		t.rows = append(t.rows, n.more(one)...)

@@ -249,12 +249,7 @@ func dayOrNever(t *time.Time) string {
 }
 
 // orDash shows a dash for an empty cell.
-func orDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}
+func orDash(s string) string { return cmp.Or(s, "-") }
 
 // yesOrNo shows a boolean in a cell.
 func yesOrNo(truth bool) string {

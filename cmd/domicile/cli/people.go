@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -32,7 +31,7 @@ func (c *client) user(ctx context.Context, path, name string, among scope) (stri
 		return "", Usagef("the user is empty; say an id, a user name or an e-mail address")
 	}
 	err := c.call(ctx, http.MethodGet, path+"/users/"+url.PathEscape(name), nil, nil)
-	if !isNotFound(err) {
+	if statusOf(err) != http.StatusNotFound {
 		return name, err
 	}
 	var found []api.UserWithGroups
@@ -73,14 +72,9 @@ func (e *unknownError) Error() string {
 	return fmt.Sprintf("there is no user %q", e.name)
 }
 
-func isNotFound(err error) bool {
-	refused, ok := errors.AsType[*apiError](err)
-	return ok && refused.Status == http.StatusNotFound
-}
-
 // there ignores a not-found error.
 func there(err error) error {
-	if isNotFound(err) {
+	if statusOf(err) == http.StatusNotFound {
 		return nil
 	}
 	return err

@@ -21,7 +21,7 @@ func newRoleCommand() *cobra.Command {
 }
 
 func newGiveRoleCommand(t *target) *cobra.Command {
-	cmd := showAccess(t, "give-role", api.Do.GiveRole, "Give somebody a role in the organization by hand")
+	cmd := show(accessNoun(t), "give-role", api.Do.GiveRole, "Give somebody a role in the organization by hand")
 	cmd.Long = "Gives somebody a role in the organization: owner, administrator, or one of the region's (domicile role list)."
 	cmd.Example = "domicile user give-role acme ada@acme.example administrator --expires 30d"
 	return cmd
@@ -29,9 +29,6 @@ func newGiveRoleCommand(t *target) *cobra.Command {
 
 func newTakeRoleCommand(t *target) *cobra.Command {
 	return commandFor("take-role", api.Do.TakeRole.Row, "Take back a role that somebody was given by hand", func(cmd *cobra.Command, args []string, _ any) error {
-		if err := t.send(cmd, api.Do.TakeRole.Row, args, nil, nil); err != nil {
-			return err
-		}
-		return t.Done(cmd.OutOrStdout(), "%s has the role %s by hand no more.", args[1], args[2])
+		return t.do(cmd, api.Do.TakeRole.Row, args, nil, "%s has the role %s by hand no more.", args[1], args[2])
 	})
 }

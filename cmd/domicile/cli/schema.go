@@ -38,10 +38,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 			if urn == "" {
 				return fmt.Errorf("%s has no id", args[1])
 			}
-			if err := t.send(cmd, api.Do.PutSchema.Row, []string{args[0], urn}, document, nil); err != nil {
-				return err
-			}
-			return t.Done(cmd.OutOrStdout(), "Schema %s is in force.", urn)
+			return t.do(cmd, api.Do.PutSchema.Row, []string{args[0], urn}, document, "Schema %s is in force.", urn)
 		},
 	}
 	cmd.Flags().StringVar(&resource, "resource", "", "User or Group, where the file does not say")

@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
-	"domicile/internal/api"
-
 	"github.com/spf13/cobra"
+
+	"domicile/internal/api"
 )
 
 func newSessionCommand() *cobra.Command {
@@ -54,15 +55,9 @@ func newSessionEndCommand(t *target) *cobra.Command {
 			case one && user == "" && !all:
 				return t.endSession(cmd, args[0], args[1])
 			case user != "" && !one && !all:
-				if _, err := call(t, cmd, api.Do.EndUserSessions, []string{args[0], user}, nil); err != nil {
-					return err
-				}
-				return t.Done(cmd.OutOrStdout(), "All sessions of user %s have ended.", user)
+				return t.do(cmd, api.Do.EndUserSessions.Row, []string{args[0], user}, nil, "All sessions of user %s have ended.", user)
 			case all && !one && user == "":
-				if _, err := call(t, cmd, api.Do.EndAllSessions, args, nil); err != nil {
-					return err
-				}
-				return t.Done(cmd.OutOrStdout(), "Everybody of %s is signed out.", args[0])
+				return t.do(cmd, api.Do.EndAllSessions.Row, args, nil, "Everybody of %s is signed out.", args[0])
 			default:
 				return Usagef("name a session, or say --user ID or --all")
 			}
@@ -76,7 +71,7 @@ func newSessionEndCommand(t *target) *cobra.Command {
 // endSession ends the session with this id, or the only session of the user with this name.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := call(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
-	if isNotFound(err) {
+	if statusOf(err) == http.StatusNotFound {
 		c, path, missing := t.organization(cmd, organization)
 		if missing != nil {
 			return missing
@@ -145,15 +140,9 @@ func newLinkDeleteCommand(t *target) *cobra.Command {
 		Args: Arguments(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				if _, err := call(t, cmd, api.Do.DeleteLinks, args, nil); err != nil {
-					return err
-				}
-				return t.Done(cmd.OutOrStdout(), "User %s has no links: their next sign-in is judged like the first.", args[1])
+				return t.do(cmd, api.Do.DeleteLinks.Row, args, nil, "User %s has no links: their next sign-in is judged like the first.", args[1])
 			}
-			if _, err := call(t, cmd, api.Do.DeleteLink, args, nil); err != nil {
-				return err
-			}
-			return t.Done(cmd.OutOrStdout(), "Link %s is gone.", args[2])
+			return t.do(cmd, api.Do.DeleteLink.Row, args, nil, "Link %s is gone.", args[2])
 		},
 	}
 }

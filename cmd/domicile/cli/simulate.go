@@ -152,11 +152,7 @@ func listDialects(w io.Writer, out *Output) error {
 	s := table{headers: []string{"DIALECT", "GROUPS", "PROVIDER, AND WHAT IT IS KNOWN FOR"}}
 	for _, d := range simulate.Dialects() {
 		entries = append(entries, dialectEntry{d.Name, d.Title, d.Groups(), d.Known})
-		groups := "yes"
-		if !d.Groups() {
-			groups = "no"
-		}
-		s.rows = append(s.rows, []string{d.Name, groups, d.Title})
+		s.rows = append(s.rows, []string{d.Name, yesOrNo(d.Groups()), d.Title})
 		for _, line := range wrap(d.Known, 96) {
 			s.rows = append(s.rows, []string{"", "", "  " + line})
 		}

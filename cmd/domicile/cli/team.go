@@ -23,7 +23,7 @@ func newTeamCommand() *cobra.Command {
 		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", none: "Nobody is in this team.",
 		computed: map[string]func(*api.TeamMember) string{"WHY": func(m *api.TeamMember) string { return strings.Join(reasons(m.Why), "; ") }},
 	}
-	add := showAccess(t, "add", do.PutTeamMember, "Put somebody in a team by hand, or give them another role in it")
+	add := show(accessNoun(t), "add", do.PutTeamMember, "Put somebody in a team by hand, or give them another role in it")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
 	return group("team", "Teams of an organization, and who is in them", t,
 		list(n, "list", do.ListTeams, "List an organization's teams"),
@@ -37,7 +37,7 @@ func newTeamCommand() *cobra.Command {
 // findTeam finds a team by its id or its name.
 func findTeam(ctx context.Context, c *client, path, name string) (string, error) {
 	err := c.call(ctx, http.MethodGet, path+"/"+url.PathEscape(name), nil, nil)
-	if !isNotFound(err) {
+	if statusOf(err) != http.StatusNotFound {
 		return name, err
 	}
 	all, err := every[api.Team](ctx, c, path, "teams", url.Values{"prefix": {name}}, 0)
@@ -61,9 +61,6 @@ func sameName(a, b string) bool {
 func newTeamRemoveCommand(t *target) *cobra.Command {
 	o := api.Do.RemoveTeamMember.Row
 	return commandFor("remove", o, "Take back what somebody was given in a team by hand", func(cmd *cobra.Command, args []string, _ any) error {
-		if err := t.send(cmd, o, args, nil, nil); err != nil {
-			return err
-		}
-		return t.Done(cmd.OutOrStdout(), "%s has no place by hand in %s any more.", args[2], args[1])
+		return t.do(cmd, o, args, nil, "%s has no place by hand in %s any more.", args[2], args[1])
 	})
 }

@@ -86,11 +86,8 @@ func newUserConvertCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			answer, err := call(t, cmd, api.Do.ConvertUsers, args[:1], api.UserConversion{IDs: ids, To: to})
-			if err != nil {
-				return err
-			}
-			return t.print(cmd.OutOrStdout(), answer, detailed(answer))
+			n := noun[api.UserConversionResult]{target: t}
+			return n.show(cmd, api.Do.ConvertUsers.Row, args[:1], api.UserConversion{IDs: ids, To: to})
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "scim or invited (required)")
@@ -103,11 +100,8 @@ func newUserRenameCommand(t *target) *cobra.Command {
 		Use: "rename ORGANIZATION", Short: "Change every user name to the primary e-mail address, all or none",
 		Args: Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			answer, err := call(t, cmd, api.Do.RenameUsers, args, api.UserRenaming{DryRun: dryRun})
-			if err != nil {
-				return err
-			}
-			return t.print(cmd.OutOrStdout(), answer, renamed(&answer))
+			n := noun[api.UserRenamingResult]{target: t, table: renamed}
+			return n.show(cmd, api.Do.RenameUsers.Row, args, api.UserRenaming{DryRun: dryRun})
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "tell what it would do, and what collides")
