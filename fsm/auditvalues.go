@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -188,20 +189,13 @@ func accessValues(o *state.Organization) []value {
 		roles[i] = named(m.Group) + ": " + string(m.Role)
 	}
 	for i, m := range rules.Teams {
-		teams[i] = named(m.Group) + ": " + teamNamed(o, m.Team) + " (" + string(m.Role) + ")"
+		teams[i] = named(m.Group) + ": " + cmp.Or(o.TeamName(m.Team), string(m.Team)) + " (" + string(m.Role) + ")"
 	}
 	return []value{
 		text("mode", s.Mode.String()), truth("waiting", s.Waiting), truth("owner_by_group", s.OwnerByGroup), text("default_role", string(rules.DefaultRole)),
 		list("roles", roles), list("filter", rules.Filter), text("team_role", string(rules.TeamRole)), list("teams", teams),
 		amount("guard.people", s.Guard.People), amount("guard.percent", s.Guard.Percent), seconds("guard.window", s.Guard.Window),
 	}
-}
-
-func teamNamed(o *state.Organization, id directory.TeamID) string {
-	if name := o.TeamName(id); name != "" {
-		return name
-	}
-	return string(id)
 }
 
 func keyValues(k *directory.Key) []value {

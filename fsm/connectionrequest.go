@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 
 	"domicile/fsm/command"
@@ -210,16 +211,12 @@ func disable(tx *applying, o *state.Organization, id directory.ConnectionID) {
 
 // supersede notes that what was in force for a connection is so no more.
 func supersede(tx *applying, o *state.Organization, id directory.ConnectionID) {
-	var inForce []*directory.ConnectionRequest
-	for request := range o.ConnectionRequests() {
-		if request.Connection == id && request.State == directory.ConnectionRequestActive {
-			inForce = append(inForce, request)
+	for _, old := range slices.Collect(o.ConnectionRequests()) {
+		if old.Connection == id && old.State == directory.ConnectionRequestActive {
+			next := *old
+			next.State, next.Modified, next.Version = directory.ConnectionRequestDisabled, tx.now, tx.seq
+			state.ConnectionRequests.Put(o, &next)
 		}
-	}
-	for _, old := range inForce {
-		next := *old
-		next.State, next.Modified, next.Version = directory.ConnectionRequestDisabled, tx.now, tx.seq
-		state.ConnectionRequests.Put(o, &next)
 	}
 }
 

@@ -87,13 +87,7 @@ func (o *Organization) Taking(loss uint64, number uint32) (*directory.Taking, bo
 
 // Lost iterates over the facts of a loss by user, from the first above n.
 func (o *Organization) Lost(loss uint64, n directory.Number) iter.Seq[directory.Lost] {
-	return func(yield func(directory.Lost) bool) {
-		for row := range o.losses.facts.From(lost{loss, directory.Lost{User: n + 1}}) {
-			if row.loss != loss || !yield(row.Lost) {
-				return
-			}
-		}
-	}
+	return tree.Pick(o.losses.facts.From(lost{loss, directory.Lost{User: n + 1}}), func(row lost) (directory.Lost, bool) { return row.Lost, row.loss == loss })
 }
 
 // LostBy iterates over the facts of a loss that are about one person.

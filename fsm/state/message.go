@@ -39,15 +39,7 @@ func (s *State) AckMessage(id directory.MessageID) bool {
 
 // dropMessages drops an organization's messages. What its applications are owed stays: its people are signed out there, too.
 func (s *State) dropMessages(id directory.OrganizationID) {
-	var gone []*directory.Message
-	for message := range s.Messages() {
-		if message.Organization == id && message.Kind != directory.MessageLogout {
-			gone = append(gone, message)
-		}
-	}
-	for _, message := range gone {
-		messages.Delete(s, message)
-	}
+	messages.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
 }
 
 // sweepMessages drops what waited for too long. It leaves the newest command's, so that a message's position is used once.

@@ -115,7 +115,5 @@ func (t *tables) WaitingBytes() (size int) {
 
 // DropParts discards the parts that wait for an organization.
 func (s *State) DropParts(id directory.OrganizationID) {
-	for _, part := range slices.Collect(s.PartsOf(id)) {
-		ArchiveParts.Delete(s, part)
-	}
+	ArchiveParts.deleteAll(s, s.PartsOf(id))
 }

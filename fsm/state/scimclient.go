@@ -2,7 +2,6 @@ package state
 
 import (
 	"iter"
-	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
@@ -37,9 +36,7 @@ func (o *Organization) SCIMClient(id directory.SCIMClientID) (*directory.SCIMCli
 // DeleteSCIMClient removes a client and its tokens.
 func (s *State) DeleteSCIMClient(o *Organization, client *directory.SCIMClient) {
 	for _, kind := range []directory.TokenKind{directory.TokenAccess, directory.TokenRefresh} {
-		for _, token := range slices.Collect(o.TokensOf(kind, client.ID)) {
-			Tokens.Delete(o, token)
-		}
+		Tokens.deleteAll(o, o.TokensOf(kind, client.ID))
 	}
 	SCIMClients.Delete(o, client)
 }

@@ -238,9 +238,7 @@ func (o *Organization) dropUserKeys(old, user *directory.User) {
 func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.touchPerson(user.Number)
 	s.DeleteSessionsOf(o, user.Number, nil)
-	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
-		Links.Delete(o, link)
-	}
+	Links.deleteAll(o, o.LinksOf(user.ID))
 	o.leaveAll(user.Number)
 	o.dropUserKeys(user, nil)
 	o.names.Put(user.Number, "")

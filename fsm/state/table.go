@@ -216,9 +216,21 @@ func (t *table[P]) clear(o *Organization) {
 }
 
 // abandon removes from a table of the region what belongs to an organization.
-func (t *table[P]) abandon(s *State, id directory.OrganizationID) {
-	for _, record := range slices.Collect(t.of(s, id)) {
-		t.Delete(s, record)
+func (t *table[P]) abandon(s *State, id directory.OrganizationID) { t.deleteAll(s, t.of(s, id)) }
+
+// deleteAll removes records. They may come from the table itself.
+func (t *table[P]) deleteAll(at writer, records iter.Seq[P]) {
+	for _, record := range slices.Collect(records) {
+		t.Delete(at, record)
+	}
+}
+
+// deleteFunc removes the records for which gone is true.
+func (t *table[P]) deleteFunc(at writer, gone func(P) bool) {
+	for _, record := range slices.Collect(t.all(at)) {
+		if gone(record) {
+			t.Delete(at, record)
+		}
 	}
 }
 

@@ -96,26 +96,14 @@ func (s *State) KeepCredentials(o *Organization, t *directory.Tombstone) {
 		org.RootEmail = ""
 	}
 	s.PutOrganization(&org)
-	for _, link := range slices.Collect(o.Links()) {
-		if !valid[o.linkHash(link)] {
-			Links.Delete(o, link)
-		}
-	}
-	for _, token := range slices.Collect(o.Tokens()) {
-		if !valid[token.Hash] {
-			Tokens.Delete(o, token)
-		}
-	}
+	Links.deleteFunc(o, func(link *directory.Link) bool { return !valid[o.linkHash(link)] })
+	Tokens.deleteFunc(o, func(token *directory.Token) bool { return !valid[token.Hash] })
 	for _, client := range slices.Collect(o.SCIMClients()) {
 		if !valid[client.SecretHash] {
 			s.DeleteSCIMClient(o, client)
 		}
 	}
-	for _, key := range slices.Collect(s.KeysOf(o.record.ID)) {
-		if !valid[key.Hash] {
-			Keys.Delete(s, key)
-		}
-	}
+	Keys.deleteFunc(s, func(key *directory.Key) bool { return key.Organization == o.record.ID && !valid[key.Hash] })
 	for _, held := range slices.Collect(o.AllCredentials()) {
 		next := *held
 		next.Passkeys = slices.DeleteFunc(slices.Clone(held.Passkeys), func(p directory.Passkey) bool { return !valid[passkeyHash(p.ID)] })
