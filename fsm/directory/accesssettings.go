@@ -22,12 +22,7 @@ var accessModeNames = [...]string{"auto", "manual"}
 func (m AccessMode) Valid() bool { return int(m) < len(accessModeNames) }
 
 // String names the mode as the API does.
-func (m AccessMode) String() string {
-	if !m.Valid() {
-		return "unknown"
-	}
-	return accessModeNames[m]
-}
+func (m AccessMode) String() string { return nameOf(m, accessModeNames[:]) }
 
 // ParseAccessMode reads what String gives.
 func ParseAccessMode(name string) (AccessMode, error) {

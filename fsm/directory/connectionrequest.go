@@ -26,12 +26,7 @@ var connectionRequestStateNames = [...]string{"draft", "submitted", "changes_req
 func (s ConnectionRequestState) Valid() bool { return int(s) < len(connectionRequestStateNames) }
 
 // String names the state as the API does.
-func (s ConnectionRequestState) String() string {
-	if !s.Valid() {
-		return "unknown"
-	}
-	return connectionRequestStateNames[s]
-}
+func (s ConnectionRequestState) String() string { return nameOf(s, connectionRequestStateNames[:]) }
 
 // ParseConnectionRequestState reads what String gives; ok is false for any other text.
 func ParseConnectionRequestState(name string) (s ConnectionRequestState, ok bool) {

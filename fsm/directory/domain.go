@@ -28,12 +28,7 @@ const (
 )
 
 // String names the state as the API does.
-func (s DomainState) String() string {
-	if names := [...]string{"pending", "verified", "lost"}; int(s) < len(names) {
-		return names[s]
-	}
-	return "unknown"
-}
+func (s DomainState) String() string { return nameOf(s, []string{"pending", "verified", "lost"}) }
 
 const (
 	// DomainRecheck is how often a verified domain is looked at again.

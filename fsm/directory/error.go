@@ -46,12 +46,7 @@ var kindNames = [...]string{
 }
 
 // String names the kind for logs and metric labels.
-func (k Kind) String() string {
-	if int(k) < len(kindNames) && kindNames[k] != "" {
-		return kindNames[k]
-	}
-	return "unknown"
-}
+func (k Kind) String() string { return nameOf(k, kindNames[:]) }
 
 // Error is the one error that crosses packages. Detail is written for the person who can fix the request and holds no
 // secret; Err is the cause, for logs only.

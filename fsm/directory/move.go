@@ -28,12 +28,7 @@ const (
 var moveNames = [...]string{"none", "requested", "consented", "frozen", "left", "arrived"}
 
 // String names the state as the API does.
-func (s MoveState) String() string {
-	if int(s) < len(moveNames) {
-		return moveNames[s]
-	}
-	return "unknown"
-}
+func (s MoveState) String() string { return nameOf(s, moveNames[:]) }
 
 // Move is the latest move of an organization. It outlives an organization that has left, as its forwarding address.
 type Move struct {

@@ -30,12 +30,7 @@ var provisioningSteps = [...][]ProvisioningState{
 func (s ProvisioningState) Valid() bool { return int(s) < len(provisioningNames) }
 
 // String names the state as the API does.
-func (s ProvisioningState) String() string {
-	if !s.Valid() {
-		return "unknown"
-	}
-	return provisioningNames[s]
-}
+func (s ProvisioningState) String() string { return nameOf(s, provisioningNames[:]) }
 
 // ParseProvisioningState reads what String gives. Errors: KindInvalid.
 func ParseProvisioningState(name string) (ProvisioningState, error) {
@@ -103,12 +98,7 @@ var policyNames = [...]string{PolicyDelete: "delete", PolicyDeactivate: "deactiv
 func (p DeletePolicy) Valid() bool { return int(p) < len(policyNames) }
 
 // String names the policy as the API does.
-func (p DeletePolicy) String() string {
-	if !p.Valid() {
-		return "unknown"
-	}
-	return policyNames[p]
-}
+func (p DeletePolicy) String() string { return nameOf(p, policyNames[:]) }
 
 // ParseDeletePolicy reads what String gives. Errors: KindInvalid.
 func ParseDeletePolicy(name string) (DeletePolicy, error) {

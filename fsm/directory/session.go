@@ -18,12 +18,7 @@ const (
 )
 
 // String names the kind as the API does.
-func (k SessionKind) String() string {
-	if names := [...]string{"sso", "local", "break_glass"}; int(k) < len(names) {
-		return names[k]
-	}
-	return "unknown"
-}
+func (k SessionKind) String() string { return nameOf(k, []string{"sso", "local", "break_glass"}) }
 
 // Session is a person's signed-in browser, as the ledger keeps it: the hash of its cookie, never the cookie.
 type Session struct {
