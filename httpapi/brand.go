@@ -56,8 +56,8 @@ func (a *server) branded(c *gin.Context, page ui.Page) ui.Page {
 func (a *server) keepBrand(c *gin.Context) {
 	if o, ok := a.brands.Owner(c.Request.Context(), a.aboutWhom(c)); ok {
 		a.setCookie(c, a.cookieName(brandCookie), o.Slug, brandMaxAge)
-	} else if hasCookie(c.Request, a.cookieName(brandCookie)) {
-		a.dropCookie(c, a.cookieName(brandCookie))
+	} else {
+		a.dropCookies(c, a.cookieName(brandCookie))
 	}
 }
 

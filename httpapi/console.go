@@ -257,13 +257,7 @@ func (a *server) actOnPage(all []pages.Page, page *pages.Page) handler {
 }
 
 // made returns the form that made what the browser was shown last, and once: when it is sent again, the page was loaded again.
-func (a *server) made(c *gin.Context) string {
-	cookie, err := c.Request.Cookie(a.cookieName(madeCookie))
-	if err != nil {
-		return ""
-	}
-	return cookie.Value
-}
+func (a *server) made(c *gin.Context) string { return cookieValue(c.Request, a.cookieName(madeCookie)) }
 
 func digest(text string) string {
 	sum := sha256.Sum256([]byte(text))
@@ -328,11 +322,7 @@ func (a *server) takeSaid(c *gin.Context) (text, undo string) {
 
 // language is that of the browser, unless the person chose another.
 func (a *server) language(c *gin.Context) *ui.Language {
-	chosen := ""
-	if cookie, err := c.Request.Cookie(a.cookieName(languageCookie)); err == nil {
-		chosen = cookie.Value
-	}
-	return a.pages.LanguageFor(chosen, c.Request.Header.Get("Accept-Language"))
+	return a.pages.LanguageFor(cookieValue(c.Request, a.cookieName(languageCookie)), c.Request.Header.Get("Accept-Language"))
 }
 
 // chooseLanguage answers POST /language, from the foot of each page.

@@ -37,11 +37,7 @@ func (a *server) setTransaction(c *gin.Context, redirect oidc.Redirect) {
 	})
 }
 
-func (a *server) dropCookie(c *gin.Context, name string) {
-	http.SetCookie(c.Writer, &http.Cookie{
-		Name: name, Path: "/", MaxAge: -1, Secure: !a.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
-	})
-}
+func (a *server) dropCookie(c *gin.Context, name string) { a.setCookie(c, name, "", -time.Second) }
 
 // dropCookies drops those that the browser has.
 func (a *server) dropCookies(c *gin.Context, names ...string) {
