@@ -9,7 +9,10 @@ var applicationPages = []Page{
 		"create": createApplication,
 	}},
 	{Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu, For: api.Do.GetApplication, Show: application, Acts: map[string]Act{
-		"save": saveApplication, "rotate": rotateApplication, "finish": finishApplication, "delete": sure(lostApplication, deleteApplication),
+		"save":   submit(api.Do.UpdateApplication, Done{Text: "The application was updated."}),
+		"rotate": rotateApplication,
+		"finish": press(api.Do.FinishApplicationRotation, Done{Text: "The previous secret is no longer valid."}),
+		"delete": sure(lostApplication, press(api.Do.DeleteApplication, Done{Text: "The application was deleted.", To: "/applications"})),
 	}},
 }
 
@@ -40,25 +43,10 @@ func createApplication(v *Visit) (Done, error) {
 
 func application(v *Visit) (any, error) { return ask(v, api.Do.GetApplication, api.None{}, v.ID) }
 
-func saveApplication(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.UpdateApplication, v.Form, v.ID)
-	return Done{Text: "The application was updated."}, err
-}
-
 func rotateApplication(v *Visit) (Done, error) {
 	return showSecret(ask(v, api.Do.RotateApplicationSecret, api.None{}, v.ID))
 }
 
-func finishApplication(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.FinishApplicationRotation, api.None{}, v.ID)
-	return Done{Text: "The previous secret is no longer valid."}, err
-}
-
 var lostApplication = question{
 	Title: "Delete the application?", Text: "Nobody will be able to sign in to it, and its tokens become invalid at once.", Button: "Delete application",
-}
-
-func deleteApplication(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DeleteApplication, api.None{}, v.ID)
-	return Done{Text: "The application was deleted.", To: "/applications"}, err
 }

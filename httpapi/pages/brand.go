@@ -8,7 +8,8 @@ import (
 
 var brandPages = []Page{
 	{Path: "/brand", Title: "Brand", File: "brand", Group: "Settings", For: api.Do.UpdateBrand, Call: api.Do.GetBrand, Show: brand, Acts: map[string]Act{
-		"save": saveBrand, "remove-logo": removeLogo, "remove": removeBrand,
+		"save": saveBrand, "remove-logo": removeLogo,
+		"remove": sure(lostBrand, press(api.Do.DeleteBrand, Done{Text: "The brand was removed."})),
 	}},
 }
 
@@ -28,11 +29,6 @@ func removeLogo(v *Visit) (Done, error) {
 	return Done{Text: "The logo was removed."}, err
 }
 
-func removeBrand(v *Visit) (Done, error) {
-	return sure(question{
-		Title: "Remove the brand?", Text: "Pages and mails will show the brand of the region again. The logo is deleted.", Button: "Remove",
-	}, func(v *Visit) (Done, error) {
-		_, err := ask(v, api.Do.DeleteBrand, api.None{})
-		return Done{Text: "The brand was removed."}, err
-	})(v)
+var lostBrand = question{
+	Title: "Remove the brand?", Text: "Pages and mails will show the brand of the region again. The logo is deleted.", Button: "Remove",
 }

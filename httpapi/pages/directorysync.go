@@ -12,14 +12,17 @@ const groupProvider = "Identity provider"
 
 var directorySyncPages = []Page{
 	{Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider, For: api.Do.ListScimTokens, Show: directorySync, Acts: map[string]Act{
-		"request":      syncStep(api.Do.RequestDirectorySync, "Directory sync was requested. You will get a mail when it has been reviewed."),
-		"withdraw":     syncStep(api.Do.WithdrawDirectorySync, "The request was withdrawn."),
-		"activate":     syncStep(api.Do.ActivateDirectorySync, "Directory sync is enabled. Now create a token."),
-		"create-token": createToken, "revoke-token": sure(lostToken, revokeToken),
-		"create-client": createClient, "delete-client": deleteClient, "approve-client": approveClient,
-		"approve": reviewSync(api.Do.ApproveDirectorySync, "Directory sync was approved. An owner can now enable it."),
-		"return":  reviewSync(api.Do.ReturnDirectorySync, "The request was returned to the owner."),
-		"pause":   pauseSync, "resume": resumeSync,
+		"request":        press(api.Do.RequestDirectorySync, Done{Text: "Directory sync was requested. You will get a mail when it has been reviewed."}),
+		"withdraw":       press(api.Do.WithdrawDirectorySync, Done{Text: "The request was withdrawn."}),
+		"activate":       press(api.Do.ActivateDirectorySync, Done{Text: "Directory sync is enabled. Now create a token."}),
+		"create-token":   createToken,
+		"revoke-token":   sure(lostToken, press(api.Do.RevokeScimToken, Done{Text: "The token was revoked."}, "id")),
+		"create-client":  createClient,
+		"delete-client":  press(api.Do.DeleteScimClient, Done{Text: "The client and its tokens were deleted."}, "id"),
+		"approve-client": approveClient,
+		"approve":        submit(api.Do.ApproveDirectorySync, Done{Text: "Directory sync was approved. An owner can now enable it."}),
+		"return":         submit(api.Do.ReturnDirectorySync, Done{Text: "The request was returned to the owner."}),
+		"pause":          pauseSync, "resume": resumeSync,
 	}},
 }
 
@@ -69,20 +72,6 @@ func providerOf(v *Visit) (*idp.Provider, error) {
 	return providerAt(connections.Connections[0].Issuer), nil
 }
 
-func syncStep(step api.Operation[api.None, api.Organization], text string) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := ask(v, step, api.None{})
-		return Done{Text: text}, err
-	}
-}
-
-func reviewSync(step api.Operation[api.ProvisioningReview, api.Organization], text string) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := askWith(v, step, v.Form)
-		return Done{Text: text}, err
-	}
-}
-
 // newCredentials are shown once, with all that goes into the provider's fields beside them.
 type newCredentials struct {
 	Title  string
@@ -109,11 +98,6 @@ func createToken(v *Visit) (Done, error) {
 
 var lostToken = question{Title: "Revoke the token?", Text: "Identity providers that use it lose access at once.", Button: "Revoke"}
 
-func revokeToken(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.RevokeScimToken, api.None{}, v.Form.Get("id"))
-	return Done{Text: "The token was revoked."}, err
-}
-
 func createClient(v *Visit) (Done, error) {
 	client, err := askWith(v, api.Do.CreateScimClient, v.Form)
 	if err != nil {
@@ -130,11 +114,6 @@ func createClient(v *Visit) (Done, error) {
 		values = append(values, Value{"Authorization URL", client.AuthorizeURL})
 	}
 	return Done{Made: true, File: "new-credentials", Once: newCredentials{Title: "Your new client", Values: values}}, nil
-}
-
-func deleteClient(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DeleteScimClient, api.None{}, v.Form.Get("id"))
-	return Done{Text: "The client and its tokens were deleted."}, err
 }
 
 // approvalCode lets a person approve a client on the page that the provider opens.

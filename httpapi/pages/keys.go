@@ -6,13 +6,17 @@ import (
 
 var keyPages = []Page{
 	{Path: "/keys", Title: "API keys", File: "keys", Group: "Settings", For: api.Do.ListOrganizationKeys, Show: organizationKeys, Acts: map[string]Act{
-		"create": createOrganizationKey, "revoke": sure(lostKey, revokeOrganizationKey), "link": createSetupLink, "revoke-link": revokeSetupLink,
+		"create":      createOrganizationKey,
+		"revoke":      sure(lostKey, press(api.Do.RevokeOrganizationKey, Done{Text: "The key was revoked."}, "id")),
+		"link":        createSetupLink,
+		"revoke-link": press(api.Do.RevokeSetupLink, Done{Text: "The link was revoked."}, "id"),
 	}},
 }
 
 var regionKeyPages = []Page{
 	{Path: "/keys", Title: "API keys", File: "keys", For: api.Do.ListKeys, Show: regionKeys, Acts: map[string]Act{
-		"create": createRegionKey, "revoke": sure(lostKey, revokeRegionKey),
+		"create": createRegionKey,
+		"revoke": sure(lostKey, press(api.Do.RevokeKey, Done{Text: "The key was revoked."}, "id")),
 	}},
 }
 
@@ -67,22 +71,7 @@ func createOrganizationKey(v *Visit) (Done, error) {
 
 func createRegionKey(v *Visit) (Done, error) { return showKey(askWith(v, api.Do.CreateKey, v.Form)) }
 
-func revokeOrganizationKey(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.RevokeOrganizationKey, api.None{}, v.Form.Get("id"))
-	return Done{Text: "The key was revoked."}, err
-}
-
-func revokeRegionKey(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.RevokeKey, api.None{}, v.Form.Get("id"))
-	return Done{Text: "The key was revoked."}, err
-}
-
 func createSetupLink(v *Visit) (Done, error) {
 	made, err := askWith(v, api.Do.CreateSetupLink, v.Form)
 	return Done{Once: secretShown{made.Name, string(made.URL), true}, File: "key", Made: true}, err
-}
-
-func revokeSetupLink(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.RevokeSetupLink, api.None{}, v.Form.Get("id"))
-	return Done{Text: "The link was revoked."}, err
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"domicile/console"
+	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
@@ -134,6 +135,31 @@ func askWith[In, Out any](v *Visit, o api.Operation[In, Out], said url.Values, i
 		return out, err
 	}
 	return ask(v, o, in, ids...)
+}
+
+// press is a button that runs an operation without input, and tells done. The ids of the operation are that of the page, if it has one, and
+// then the values of these fields of the form.
+func press[Out any](o api.Operation[api.None, Out], done Done, fields ...string) Act {
+	return func(v *Visit) (Done, error) {
+		_, err := ask(v, o, api.None{}, v.ids(fields)...)
+		return done, err
+	}
+}
+
+// submit is press for an operation whose input is the form.
+func submit[In, Out any](o api.Operation[In, Out], done Done, fields ...string) Act {
+	return func(v *Visit) (Done, error) {
+		_, err := askWith(v, o, v.Form, v.ids(fields)...)
+		return done, err
+	}
+}
+
+func (v *Visit) ids(fields []string) []string {
+	ids := ledger.Each(fields, v.Form.Get)
+	if v.ID != "" {
+		return slices.Insert(ids, 0, v.ID)
+	}
+	return ids
 }
 
 // touched returns what a form says without the fields that the visitor left as they were.

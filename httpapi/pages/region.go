@@ -28,7 +28,7 @@ var regionPages = []Page{
 
 var regionSettingPages = []Page{
 	{Path: "/settings", Title: "Settings", File: "region-settings", For: api.Do.PutSettings, Call: api.Do.GetSettings, Show: regionSettings, Acts: map[string]Act{
-		"save": saveRegionSettings,
+		"save": submit(api.Do.PutSettings, Done{Text: "The settings were saved."}),
 	}},
 }
 
@@ -137,8 +137,3 @@ func reviews(v *Visit) (any, error) {
 }
 
 func regionSettings(v *Visit) (any, error) { return ask(v, api.Do.GetSettings, api.None{}) }
-
-func saveRegionSettings(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.PutSettings, v.Form)
-	return Done{Text: "The settings were saved."}, err
-}

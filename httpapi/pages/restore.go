@@ -9,7 +9,8 @@ import (
 
 var restorePages = []Page{
 	{Path: "/restore", Title: "Restore", File: "restore", Group: "Access", For: api.Do.ListDeletedUsers, Show: restorable, Acts: map[string]Act{
-		"restore": restorePerson, "erase": erasePerson,
+		"restore": restorePerson,
+		"erase":   press(api.Do.EraseUser, Done{Text: "The person was erased permanently."}, "user"),
 	}},
 	{Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, For: api.Do.GetLoss, Show: loss, Acts: map[string]Act{
 		"restore": ticked("users", restoreLoss), "restore-step": restoreStep, "restore-all": sure(everybodyBack, restoreEverybody), "end": endRestoration,
@@ -58,11 +59,6 @@ func restorable(v *Visit) (any, error) {
 func restorePerson(v *Visit) (Done, error) {
 	user, err := ask(v, api.Do.RestoreUser, api.None{}, v.Form.Get("user"))
 	return Done{Text: "%s was restored.", About: []any{user.UserName}, To: "/people/" + user.ID}, err
-}
-
-func erasePerson(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.EraseUser, api.None{}, v.Form.Get("user"))
-	return Done{Text: "The person was erased permanently."}, err
 }
 
 // oneLoss is what loss shows.

@@ -51,10 +51,7 @@ func settings(v *Visit) (any, error) {
 
 // saveSettings asks first when single sign-on is to be required: that may lock people out.
 func saveSettings(v *Visit) (Done, error) {
-	save := func(v *Visit) (Done, error) {
-		_, err := askWith(v, api.Do.UpdateOrganization, v.Form)
-		return Done{Text: "Saved."}, err
-	}
+	save := submit(api.Do.UpdateOrganization, Done{Text: "Saved."})
 	if !slices.Contains(v.touched(v.Form)["sign_in.require_sso"], "true") {
 		return save(v)
 	}

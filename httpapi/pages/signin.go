@@ -15,21 +15,27 @@ import (
 
 var signInPages = []Page{
 	{Path: "/sign-in", Title: "Single sign-on", File: "sign-in", Group: groupProvider, For: api.Do.ListConnections, CallsOut: true, Show: signIn, Acts: map[string]Act{
-		"replace-secret": replaceSecret, "drop-secret": dropSecret, "algorithm": chooseAlgorithm, "mail-setup": mailSetup, "stop-requiring": stopRequiringSSO,
-		"test": testConnection, "disable": askDisable, "disable-now": disableConnection, "enable": enableConnection,
+		"replace-secret": replaceSecret,
+		"drop-secret":    press(api.Do.DropPreviousSecret, Done{Text: "The old secret was removed."}, "connection"),
+		"algorithm":      submit(api.Do.PinAlgorithm, Done{Text: "The signing algorithm was accepted."}, "connection"),
+		"mail-setup":     mailSetup,
+		"stop-requiring": press(api.Do.StopRequiringSSO, Done{Text: "Invited people can sign in with a code by mail or a passkey again."}),
+		"test":           testConnection, "disable": askDisable, "disable-now": disableConnection,
+		"enable": press(api.Do.EnableConnection, Done{Text: "The connection was enabled again."}, "connection"),
 	}},
 	{Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu, For: api.Do.CreateConnectionRequest, CallsOut: true, Show: connect, Acts: map[string]Act{
 		"create": createRequest,
 	}},
 	{Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu, For: api.Do.GetConnectionRequest, CallsOut: true, Show: showRequest, Acts: map[string]Act{
-		"edit": editRequest, "check": checkRequest, "test": testRequest, "delete": deleteRequest,
-		"submit":   requestStep(api.Do.SubmitConnectionRequest, "The request was submitted. You will get a mail when it has been reviewed."),
-		"withdraw": requestStep(api.Do.WithdrawConnectionRequest, "The request was withdrawn. You can edit it."),
+		"edit": editRequest, "check": checkRequest, "test": testRequest,
+		"delete":   press(api.Do.DeleteConnectionRequest, Done{Text: "The request was deleted.", To: "/sign-in"}),
+		"submit":   submit(api.Do.SubmitConnectionRequest, Done{Text: "The request was submitted. You will get a mail when it has been reviewed."}),
+		"withdraw": submit(api.Do.WithdrawConnectionRequest, Done{Text: "The request was withdrawn. You can edit it."}),
 		"activate": activateRequest,
-		"approve":  approveRequest,
-		"return":   requestStep(api.Do.ReturnConnectionRequest, "The owner was asked for changes."),
+		"approve":  submit(api.Do.ApproveConnectionRequest, Done{Text: "The request was approved. An owner can now enable it."}),
+		"return":   submit(api.Do.ReturnConnectionRequest, Done{Text: "The owner was asked for changes."}),
 		"disable":  askDisable, "disable-now": disableConnection,
-		"enable": requestStep(api.Do.EnableConnectionRequest, "The connection was enabled again."),
+		"enable": submit(api.Do.EnableConnectionRequest, Done{Text: "The connection was enabled again."}),
 	}},
 }
 
@@ -65,11 +71,6 @@ func emergencyAddresses(v *Visit, addresses []string) ([]emergencyAddress, error
 		}
 	}
 	return all, err
-}
-
-func stopRequiringSSO(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.StopRequiringSSO, api.None{})
-	return Done{Text: "Invited people can sign in with a code by mail or a passkey again."}, err
 }
 
 func mailSetup(v *Visit) (Done, error) {
@@ -211,11 +212,6 @@ func disableConnection(v *Visit) (Done, error) {
 	return Done{Text: "The connection was disabled."}, err
 }
 
-func enableConnection(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.EnableConnection, api.None{}, v.Form.Get("connection"))
-	return Done{Text: "The connection was enabled again."}, err
-}
-
 func testConnection(v *Visit) (Done, error) {
 	id := v.Form.Get("connection")
 	ledger, err := v.Console.TryConnectionRequest(v, v.At(id))
@@ -228,16 +224,6 @@ func replaceSecret(v *Visit) (Done, error) {
 		return Done{Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until it is active there."}, err
 	}
 	return Done{Text: "The new secret is now used. The old one stays valid until you remove it."}, err
-}
-
-func dropSecret(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DropPreviousSecret, api.None{}, v.Form.Get("connection"))
-	return Done{Text: "The old secret was removed."}, err
-}
-
-func chooseAlgorithm(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.PinAlgorithm, v.Form, v.Form.Get("connection"))
-	return Done{Text: "The signing algorithm was accepted."}, err
 }
 
 // connectOf is what connect shows: a guide, and the form.
@@ -401,16 +387,6 @@ func testRequest(v *Visit) (Done, error) {
 	return Done{Trial: &Trial{ledger, v.ID, request.Connection}}, err
 }
 
-func deleteRequest(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DeleteConnectionRequest, api.None{}, v.ID)
-	return Done{Text: "The request was deleted.", To: "/sign-in"}, err
-}
-
-func approveRequest(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.ApproveConnectionRequest, v.Form, v.ID)
-	return Done{Text: "The request was approved. An owner can now enable it."}, err
-}
-
 // activateRequest says what is still missing.
 func activateRequest(v *Visit) (Done, error) {
 	request, err := askWith(v, api.Do.ActivateConnectionRequest, v.Form, v.ID)
@@ -428,12 +404,5 @@ func activateRequest(v *Visit) (Done, error) {
 		return Done{Text: "The connection is enabled but not used, because all your domains belong to %s. Choose the domains for this connection.", About: []any{ahead}}, err
 	default:
 		return Done{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err
-	}
-}
-
-func requestStep(step api.Operation[api.ConnectionRequestStep, api.ConnectionRequest], text string) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := askWith(v, step, v.Form, v.ID)
-		return Done{Text: text}, err
 	}
 }

@@ -11,7 +11,10 @@ var teamPages = []Page{
 		"create": createTeam,
 	}},
 	{Path: "/teams/:id", Title: "Team", File: "team", Group: noMenu, For: api.Do.GetTeam, Call: api.Do.ListTeamMembers, Show: team, Acts: map[string]Act{
-		"put": putTeamMember, "remove": removeTeamMember, "rename": renameTeam, "delete": deleteTeam,
+		"put":    submit(api.Do.PutTeamMember, Done{Text: "The role was assigned."}, "user"),
+		"remove": press(api.Do.RemoveTeamMember, Done{Text: "The manual assignment was removed."}, "user"),
+		"rename": submit(api.Do.UpdateTeam, Done{Text: "The name was changed."}),
+		"delete": press(api.Do.DeleteTeam, Done{Text: "The team was deleted.", To: "/teams"}),
 	}},
 }
 
@@ -63,24 +66,4 @@ func team(v *Visit) (any, error) {
 		shown.People = append(shown.People, teamMember{m, slices.ContainsFunc(m.Why, grouped), slices.ContainsFunc(m.Why, given)})
 	}
 	return shown, nil
-}
-
-func putTeamMember(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.PutTeamMember, v.Form, v.ID, v.Form.Get("user"))
-	return Done{Text: "The role was assigned."}, err
-}
-
-func removeTeamMember(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.RemoveTeamMember, api.None{}, v.ID, v.Form.Get("user"))
-	return Done{Text: "The manual assignment was removed."}, err
-}
-
-func renameTeam(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.UpdateTeam, v.Form, v.ID)
-	return Done{Text: "The name was changed."}, err
-}
-
-func deleteTeam(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DeleteTeam, api.None{}, v.ID)
-	return Done{Text: "The team was deleted.", To: "/teams"}, err
 }

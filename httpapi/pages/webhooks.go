@@ -19,13 +19,13 @@ func webhookPagesOf(feed api.EventOperations, do api.WebhookOperations, logs, se
 			"create": createWebhook(do.CreateWebhook),
 		}},
 		{Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, For: do.GetWebhook, Show: webhookOf(do.GetWebhook), Acts: map[string]Act{
-			"save":   changeWebhook(do.UpdateWebhook),
+			"save":   submit(do.UpdateWebhook, Done{Text: "The webhook was updated."}),
 			"rotate": createWebhook(do.RotateWebhookSecret),
 			"finish": stepWebhook(do.FinishWebhookRotation, api.None{}, "The rotation is finished. Events are signed with the new secret only."),
 			"start":  startWebhook(do.UpdateWebhook),
 			"skip":   stepWebhook(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
 			"test":   tryWebhook(do.TestWebhook),
-			"delete": sure(lostWebhook, deleteWebhook(do.DeleteWebhook)),
+			"delete": sure(lostWebhook, press(do.DeleteWebhook, Done{Text: "The webhook was deleted.", To: "/webhooks"})),
 		}, CallsOut: true},
 	}
 }
@@ -112,13 +112,6 @@ func createWebhook[In any](make api.Operation[In, api.CreatedWebhook]) Act {
 	}
 }
 
-func changeWebhook(change api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := askWith(v, change, v.Form, v.ID)
-		return Done{Text: "The webhook was updated."}, err
-	}
-}
-
 // startWebhook lets a webhook go on that its receiver stopped.
 func startWebhook(change api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Act {
 	return func(v *Visit) (Done, error) {
@@ -151,10 +144,3 @@ func tryWebhook(try api.Operation[api.None, api.Delivery]) Act {
 }
 
 var lostWebhook = question{Title: "Delete the webhook?", Text: "No more events are sent to its address.", Button: "Delete"}
-
-func deleteWebhook(remove api.Operation[api.None, api.None]) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := ask(v, remove, api.None{}, v.ID)
-		return Done{Text: "The webhook was deleted.", To: "/webhooks"}, err
-	}
-}
