@@ -15,11 +15,11 @@ import (
 type noun[T any] struct {
 	*target
 	columns  string                     // of a list, see listed
-	none     string                     // said where a list is empty
-	computed map[string]func(*T) string // cells of columns that are no member, by header
-	first    string                     // labels of what is told first of one of them
-	more     func(*T) [][]string        // rows about one of them that are no member; nil: none
-	table    func(*T) table             // shows one of them; nil: a row for each member
+	none     string                     // printed for an empty list
+	computed map[string]func(*T) string // computed columns, by header
+	first    string                     // labels of the rows that come first in the detail view
+	more     func(*T) [][]string        // extra rows of the detail view; nil: none
+	table    func(*T) table             // replaces the detail view; nil: a row for each field
 }
 
 // commandFor creates the command for an operation. Its arguments are the path parameters, and its flags come from the tags of the request
