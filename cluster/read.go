@@ -80,7 +80,7 @@ type reads struct {
 	leadership *leadership
 	callers    *peer.Callers
 	underWay   func() bool // commands were proposed here and are not yet answered
-	onRead     func()      // called for each read that this node confirms as the leader
+	onRead     func()      // called when this node is asked for a read index
 	ledgerTime func() directory.Time
 	onTime     func(directory.Time) // told the leader's ledger time
 	wait       time.Duration
