@@ -141,7 +141,7 @@ const find = async (list, typed) => {
 			if (wanted && !known.has(row.dataset.choice)) list.append(new Option(row.querySelector("a, strong").textContent, row.dataset.choice));
 		}
 	} catch {
-		// Whoever knows the name can type it whole.
+		// People who know the name can type it whole.
 	}
 };
 
