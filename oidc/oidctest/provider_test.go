@@ -94,7 +94,8 @@ func (rp *party) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	rp.token = token
 	rp.raw, _ = token.Extra("id_token").(string)
-	id, err := rp.provider.Verifier(&oidc.Config{ClientID: "app"}).Verify(r.Context(), rp.raw)
+	// With keys of its own: go-oidc's shared set may answer a new key id with the result of the fetch before.
+	id, err := rp.provider.VerifierContext(r.Context(), &oidc.Config{ClientID: "app"}).Verify(r.Context(), rp.raw)
 	if err != nil {
 		http.Error(w, "verify: "+err.Error(), http.StatusBadGateway)
 		return
