@@ -90,8 +90,8 @@ type btreeOf[T any] struct {
 }
 
 // degree is half the items of a node at most. The first write after a publication copies a node on each level, so smaller ones
-// are cheaper to write, and larger ones to search.
-const degree = 16
+// are cheaper to write; larger ones need less memory.
+const degree = 24
 
 // New makes an empty tree in the order of less.
 func New[T any](less func(a, b T) bool) Of[T] {
