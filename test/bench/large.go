@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -70,15 +71,18 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 	if len(rows) == 0 {
 		return nil
 	}
-	fmt.Fprintf(w, "\nRequests about %d users, medians of %d rounds\n", s.large, largeRounds)
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
-	for _, row := range rows {
-		for round := range largeRounds {
+	for round := range largeRounds { // each has all rows: a snapshot takes seconds, and would disturb all rounds of one row
+		for _, row := range rows {
 			if err := all.inTurn(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
 		}
+		fmt.Fprintf(os.Stderr, "round %d of %d done\n", round+1, largeRounds)
+	}
+	fmt.Fprintf(w, "\nRequests about %d users, medians of %d rounds\n", s.large, largeRounds)
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
+	for _, row := range rows {
 		for _, p := range all {
 			got := p.results[at{row.name, row.clients}]
 			usual := median(got, p50) / 1e6

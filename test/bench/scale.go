@@ -28,8 +28,8 @@ const (
 )
 
 const (
-	largeCell     = time.Second // for each operation and round
-	largeRounds   = 3
+	largeCell     = 500 * time.Millisecond // for each operation and round
+	largeRounds   = 6
 	cachedEntries = 200 // more than a node keeps in memory
 )
 
@@ -170,7 +170,7 @@ func groupEverybody(ctx context.Context, w io.Writer, p *product) (err error) {
 	if err != nil {
 		return err
 	}
-	alone := others.during(func() { time.Sleep(largeCell) })
+	alone := others.during(func() { time.Sleep(2 * time.Second) })
 	var took time.Duration
 	beside := others.during(func() {
 		began := time.Now()
