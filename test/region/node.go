@@ -31,6 +31,7 @@ type Node struct {
 
 	command []string // runs the binary
 	dir     string
+	data    string
 	client  *http.Client
 
 	mu   sync.Mutex
@@ -53,8 +54,8 @@ type Status struct {
 // Use makes the node run another binary from its next start on.
 func (n *Node) Use(binary string) { n.command[len(n.command)-1] = binary }
 
-// Data is the node's data directory.
-func (n *Node) Data() string { return filepath.Join(n.dir, "data") }
+// Data is the data directory that the node's configuration names.
+func (n *Node) Data() string { return n.data }
 
 // Dir holds the node's configuration, log, traces and data.
 func (n *Node) Dir() string { return n.dir }

@@ -177,7 +177,7 @@ func (r *Region) writeConfig(n int) error {
 	node := r.Nodes[n]
 	own := config.Region{ID: r.ID, Name: strings.ToUpper(r.ID), URL: r.Nodes[0].URL, LoginURL: r.Nodes[0].URL + "/login"}
 	c := config.Config{
-		Region: r.ID, Regions: []config.Region{own}, DataDir: node.Data(),
+		Region: r.ID, Regions: []config.Region{own}, DataDir: filepath.Join(node.dir, "data"),
 		Listen: strings.TrimPrefix(node.URL, "http://"), OpsListen: strings.TrimPrefix(node.Ops, "http://"),
 		KeyringFile: r.PKI("keyring.json"), OperatorTokenFile: r.OperatorTokenFile(),
 		Peer: config.Peer{
@@ -194,6 +194,7 @@ func (r *Region) writeConfig(n int) error {
 	if r.Configure != nil {
 		r.Configure(n, &c)
 	}
+	node.data = c.DataDir
 	if err := os.MkdirAll(node.dir, 0o700); err != nil {
 		return err
 	}
