@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -214,23 +215,25 @@ func TestSnapshot_byCost(t *testing.T) {
 		config.SnapshotInterval = 20 * time.Millisecond
 	}})
 	c.WaitReady()
-	newest := func() string {
+	newest := func() (index uint64) {
 		found, _ := filepath.Glob(filepath.Join(c.DataDir(0), "snapshots", "*-*[0-9]")) // not those that are being written
-		if len(found) == 0 {
-			return ""
+		for _, path := range found {
+			var term, at uint64
+			_, _ = fmt.Sscanf(filepath.Base(path), "%d-%d-", &term, &at)
+			index = max(index, at)
 		}
-		return found[len(found)-1]
+		return index
 	}
 	for i := range 200 {
 		propose(t, c.Node(0), clustertest.CreateOrganization(i))
 	}
-	clustertest.Eventually(t, "a snapshot is taken", func() bool { return newest() != "" }, nil)
-	taken, last := 0, newest()
+	clustertest.Eventually(t, "a snapshot is taken", func() bool { return newest() > 0 }, nil)
+	taken, last := 0, c.Node(0).Status().Commit // a snapshot that is under way now has none of the five
 	for i := range 5 {
 		propose(t, c.Node(0), clustertest.CreateOrganization(200+i))
 		time.Sleep(100 * time.Millisecond)
-		if newest() != last {
-			taken, last = taken+1, newest()
+		if index := newest(); index > last {
+			taken, last = taken+1, index
 		}
 	}
 	if taken > 2 { // of what was there before, and then perhaps of as much again
