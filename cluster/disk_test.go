@@ -10,7 +10,6 @@ import (
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 )
 
@@ -170,8 +169,8 @@ func TestPropose_withoutQuorumEndsInTime(t *testing.T) {
 // Followers write an entry to their disks beside the leader, which answers only when it is on its own, too.
 func TestDisk_followersDoNotWaitForTheLeaders(t *testing.T) {
 	c, disks := onFaultyDisks(t)
+	c.WaitIdle()
 	leader := c.Leader()
-	clustertest.Eventually(t, "nobody writes", func() bool { return c.Node(leader).Status().Level == command.MaxLevel }, nil)
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 	release := disks(leader).Hang()
 	t.Cleanup(release)

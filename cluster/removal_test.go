@@ -18,7 +18,7 @@ import (
 func TestField_surroundings12_removedNodesStayOut(t *testing.T) {
 	var lines book
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.written})
-	c.WaitLevel()
+	c.WaitIdle()
 	voters := func(want int) func() bool {
 		return func() bool {
 			n := 0
@@ -87,7 +87,7 @@ func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
 	for _, order := range []string{"remove, then stop", "stop, then remove"} {
 		t.Run(order, func(t *testing.T) {
 			c := clustertest.New(t, 4, clustertest.Options{})
-			c.WaitLevel()
+			c.WaitIdle()
 			leaving := c.Leader() // the hardest one
 			staying := (leaving + 1) % 4
 			load := newShrinkingLoad(t, c)
@@ -121,7 +121,7 @@ func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
 // A node on its way out answers through an election.
 func TestRemove_thenTheLeaderGoesToo(t *testing.T) {
 	c := clustertest.New(t, 5, clustertest.Options{})
-	c.WaitLevel()
+	c.WaitIdle()
 	load := newShrinkingLoad(t, c)
 	staying := c.Followers()[0]
 	for _, leaving := range []int{c.Followers()[1], c.Leader()} {
@@ -191,7 +191,7 @@ func leavesSoon(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.
 // A removed node answers requests at once with the reason, instead of looking for a leader.
 func TestRemoved_answersAtOnce(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: leavesSoon})
-	c.WaitLevel()
+	c.WaitIdle()
 	gone := c.Followers()[0]
 	if err := c.Node(gone).Remove(t.Context(), c.Name(gone), "operator"); err != nil {
 		t.Fatal(err)

@@ -20,17 +20,10 @@ import (
 func backupOf(t *testing.T, n int, options clustertest.Options) (c *clustertest.Cluster, backup []byte, digest string) {
 	t.Helper()
 	c = clustertest.New(t, n, options)
-	c.WaitReady()
+	c.WaitIdle()
 	for i := range 10 {
 		propose(t, c.Node(i%n), clustertest.CreateOrganization(i))
 	}
-	clustertest.Eventually(t, "the level is in force, and all nodes are known", func() bool {
-		known := 0
-		for range view(t, c.Node(n-1)).KnownNodes() {
-			known++
-		}
-		return known == n
-	}, nil)
 	var out bytes.Buffer
 	if err := c.Node(n-1).Backup(&out, view(t, c.Node(n-1))); err != nil {
 		t.Fatal(err)

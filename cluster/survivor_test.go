@@ -52,7 +52,7 @@ func refound(t *testing.T, c *clustertest.Cluster, founder int, dir string, orga
 // What a survivor has in its log counts, though no majority had it: it looks like what was acknowledged.
 func TestRestoreData_withAnUnfinishedTail(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitLevel() // or the entry that raises it may be the tail, and hold back the write
+	c.WaitIdle() // or an entry of the leader's own may be the tail, and hold back the write
 	for i := range 10 {
 		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
 	}

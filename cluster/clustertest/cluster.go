@@ -13,6 +13,7 @@ import (
 
 	"domicile/cluster"
 	"domicile/fsm/command"
+	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/port"
 )
@@ -237,12 +238,16 @@ func (c *Cluster) WaitReady() {
 	}
 }
 
-// WaitLevel waits until all running nodes are ready and do all that this release can.
-func (c *Cluster) WaitLevel() {
+// WaitIdle waits until all running nodes are ready and have what a leader writes on its own: the newest level, and the names of the
+// members. From then on, every command in the log is the test's.
+func (c *Cluster) WaitIdle() {
 	c.t.Helper()
 	c.WaitReady()
 	for _, i := range c.Running() {
-		Eventually(c.t, c.nodes[i].name+" has the newest level", func() bool { return c.Node(i).Status().Level == command.MaxLevel }, nil)
+		Eventually(c.t, c.nodes[i].name+" has the newest level, and knows all members", func() bool {
+			view, err := c.Node(i).View(c.t.Context(), state.Local())
+			return err == nil && view.Level() == command.MaxLevel && len(slices.Collect(view.KnownNodes())) == len(c.Node(i).Members())
+		}, nil)
 	}
 }
 
