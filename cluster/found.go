@@ -14,6 +14,7 @@ import (
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
 	"domicile/fsm/wire"
+	"domicile/internal/pause"
 )
 
 const (
@@ -153,7 +154,7 @@ func (m *membership) form(ctx context.Context) {
 			m.logger.Log(ctx, level, text, "reason", err)
 			level = slog.LevelDebug // once is enough for an operator who is not looking for trouble
 		}
-		pause(ctx, formPause)
+		_ = pause.For(ctx, formPause)
 	}
 }
 

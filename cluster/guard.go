@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"domicile/internal/pause"
 )
 
 const (
@@ -59,7 +61,7 @@ func (g *guard) knock(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		pause(ctx, guardPause)
+		_ = pause.For(ctx, guardPause)
 	}
 }
 
@@ -70,7 +72,7 @@ const yieldPause = time.Minute
 // yield hands leadership over when this node's disk can take no writes: the others may have room.
 func (g *guard) yield(ctx context.Context) {
 	var last time.Time
-	for pause(ctx, guardPause/4) {
+	for pause.For(ctx, guardPause/4) == nil {
 		if g.node.raft.State() != raft.Leader || g.node.storage.Healthy() == nil || time.Since(last) < yieldPause {
 			continue
 		}
@@ -89,7 +91,7 @@ func (g *guard) watchRestores(ctx context.Context) {
 			g.node.stall("the same snapshot is installed over and over; the next start repairs the log")
 			return
 		}
-		pause(ctx, guardPause/4)
+		_ = pause.For(ctx, guardPause/4)
 	}
 }
 
@@ -109,7 +111,7 @@ func (l *restoreLoop) caught(restores, index uint64) bool {
 func (g *guard) snapshot(ctx context.Context) {
 	config := g.node.config
 	taken, seq := time.Now(), g.node.fsm.View().Seq()
-	for pause(ctx, config.SnapshotInterval) {
+	for pause.For(ctx, config.SnapshotInterval) == nil {
 		seen := g.node.fsm.View().Seq()
 		due := g.node.backlog.due(config.SnapshotInterval, config.SnapshotCost)
 		if !due && (time.Since(taken) <= config.SnapshotMaxAge || seen == seq) {
@@ -120,17 +122,5 @@ func (g *guard) snapshot(ctx context.Context) {
 			continue
 		}
 		taken, seq = time.Now(), seen
-	}
-}
-
-// pause waits; false when ctx ended first.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
 	}
 }

@@ -30,17 +30,17 @@ const (
 
 // settle waits for another leader or, while there is one, for a pause that grows with each try. The error says that ctx
 // ended or the node stopped.
-func (l *leader) settle(ctx context.Context, stopped <-chan struct{}, pause *time.Duration) error {
+func (l *leader) settle(ctx context.Context, stopped <-chan struct{}, backoff *time.Duration) error {
 	var again <-chan time.Time
 	if l.known() {
-		timer := time.NewTimer(*pause)
+		timer := time.NewTimer(*backoff)
 		defer timer.Stop()
 		again = timer.C
-		*pause = min(*pause*2, maxRetryPause)
+		*backoff = min(*backoff*2, maxRetryPause)
 	}
 	select {
 	case <-l.changed:
-		*pause = minRetryPause
+		*backoff = minRetryPause
 		return nil
 	case <-again:
 		return nil

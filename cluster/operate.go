@@ -47,7 +47,7 @@ func (n *Node) Backup(w io.Writer, view *state.View) error {
 func (n *Node) onLeader(ctx context.Context, here func(context.Context) error, kind peer.Kind, body []byte) (perhaps bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, changePatience)
 	defer cancel()
-	pause := minRetryPause
+	backoff := minRetryPause
 	for {
 		leader := n.leadership.current.Load()
 		err := errNoLeader
@@ -64,7 +64,7 @@ func (n *Node) onLeader(ctx context.Context, here func(context.Context) error, k
 			return perhaps, err
 		}
 		perhaps = perhaps || v == verdictUnknown
-		if waitErr := leader.settle(ctx, n.stopped, &pause); waitErr != nil {
+		if waitErr := leader.settle(ctx, n.stopped, &backoff); waitErr != nil {
 			return perhaps, unavailable(errors.Join(waitErr, err), "the region's leader could not do it in time")
 		}
 	}

@@ -109,7 +109,7 @@ func (n *Node) ledgerTime() directory.Time {
 
 // proposeUntil tries until there is an answer or ctx ends.
 func (n *Node) proposeUntil(ctx context.Context, r *request) (command.Result, error) {
-	pause := minRetryPause
+	backoff := minRetryPause
 	last := errNoLeader
 	for try := 0; ; try++ {
 		if try > 0 {
@@ -135,7 +135,7 @@ func (n *Node) proposeUntil(ctx context.Context, r *request) (command.Result, er
 		if n.members.apart() {
 			return command.Result{}, unavailable(last, "%s", errRemoved)
 		}
-		if err := leader.settle(ctx, n.stopped, &pause); err != nil {
+		if err := leader.settle(ctx, n.stopped, &backoff); err != nil {
 			return command.Result{}, unavailable(last, "the region could not take the write in time; try again")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"domicile/cluster/peer"
+	"domicile/internal/pause"
 )
 
 // quorum says in the log when this node has lost the majority of its region, and when it has it again: once for each event, on every
@@ -19,7 +20,7 @@ type quorum struct {
 const quorumPause = 500 * time.Millisecond // between two looks
 
 func (q *quorum) run(ctx context.Context) {
-	for pause(ctx, quorumPause) {
+	for pause.For(ctx, quorumPause) == nil {
 		q.look(ctx)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
+	"domicile/internal/pause"
 )
 
 // View implements state.Viewer. A confirmed view costs at most one round trip, shared by all that ask at the same time. A
@@ -170,7 +171,7 @@ func (r *reads) caughtUp(done *round) {
 
 // confirmUntil tries until a majority confirms or ctx ends.
 func (r *reads) confirmUntil(ctx context.Context) (uint64, error) {
-	pause := minRetryPause
+	backoff := minRetryPause
 	for {
 		leader := r.leadership.current.Load()
 		err := errNoLeader
@@ -180,7 +181,7 @@ func (r *reads) confirmUntil(ctx context.Context) (uint64, error) {
 				return seq, nil
 			}
 		}
-		if waitErr := leader.settle(ctx, r.stopped, &pause); waitErr != nil {
+		if waitErr := leader.settle(ctx, r.stopped, &backoff); waitErr != nil {
 			return 0, fmt.Errorf("%w: %w", waitErr, err)
 		}
 	}
@@ -243,7 +244,7 @@ func (r *reads) lead(ctx context.Context) (readIndex, error) {
 		}
 		term, again := r.leadership.term()
 		if term != 0 {
-			if !pause(ctx, applyPause) {
+			if pause.For(ctx, applyPause) != nil {
 				return readIndex{}, errNotLeader
 			}
 			continue

@@ -11,6 +11,7 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/fsm/wire"
+	"domicile/internal/pause"
 )
 
 // awaitTaken returns once no member can act on what a command took away: it has applied the command with this seq, or it refuses
@@ -39,7 +40,7 @@ func (n *Node) awaitMember(ctx context.Context, member peer.Address, seq uint64)
 		if n.hasApplied(ctx, member, seq) || time.Since(asked) > silentAfter && n.silence(ctx, member.ID) > n.config.Timing.Cutoff {
 			return
 		}
-		if !pause(ctx, wait) {
+		if pause.For(ctx, wait) != nil {
 			return
 		}
 	}

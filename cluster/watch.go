@@ -14,6 +14,7 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/fsm/wire"
+	"domicile/internal/pause"
 )
 
 // The crash watch replaces a killed leader within milliseconds instead of after an election timeout. Every follower keeps
@@ -59,7 +60,7 @@ func (w *watch) begin(ctx context.Context) {
 			rank++
 		}
 	}
-	if !pause(ctx, rank*beginPause) || w.leadership.current.Load().known() {
+	if pause.For(ctx, rank*beginPause) != nil || w.leadership.current.Load().known() {
 		return
 	}
 	config := w.raft.ReloadableConfig()
@@ -149,7 +150,7 @@ func (w *watch) gone(ctx context.Context, to peer.Address) bool {
 			return false
 		}
 		// A dying process may lose its listener last: until then the kernel takes a connection and resets it.
-		if refused(err) || !pause(ctx, time.Millisecond) {
+		if refused(err) || pause.For(ctx, time.Millisecond) != nil {
 			return refused(err)
 		}
 	}
@@ -182,7 +183,7 @@ func (w *watch) succeed(ctx context.Context, lost *leader) {
 			w.stand()
 			term++ // by this node's own candidacy
 		}
-		if !pause(ctx, watchPause) {
+		if pause.For(ctx, watchPause) != nil {
 			return
 		}
 	}
