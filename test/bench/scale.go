@@ -140,7 +140,10 @@ func restartBound(people int) bound {
 func weigh(ctx context.Context, w io.Writer, p *product, before []float64, people int) error {
 	// Results are remembered for some seconds, and forgotten as later writes come. The newest entries of the log stay in memory, and those
 	// of the filling are large. What is left is what a user costs.
-	time.Sleep(25 * time.Second)
+	time.Sleep(20 * time.Second)
+	if err := awaitSnapshots(ctx, p.Region); err != nil {
+		return err
+	}
 	c := &conn{address: p.host(0)}
 	for i := range cachedEntries {
 		if _, err := p.create(c, "after"+strconv.Itoa(i)); err != nil {
@@ -159,6 +162,20 @@ func weigh(ctx context.Context, w io.Writer, p *product, before []float64, peopl
 	p.note(large+largeMemory, heap)
 	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap a user, wanted %s; %d MiB resident at most\n", heap, bound{most: 1300}.verdict(heap), resident>>20)
 	return err
+}
+
+// awaitSnapshots waits until no node has written a snapshot for a while. One that is being written keeps an older view in memory, and a node that
+// has become quiet begins another within seconds.
+func awaitSnapshots(ctx context.Context, r *region.Region) error {
+	const quiet = 5 * time.Second
+	for seen := time.Now(); time.Since(seen) < quiet && ctx.Err() == nil; pause(ctx) {
+		for _, node := range r.Nodes {
+			if unfinished, _ := filepath.Glob(filepath.Join(node.Data(), "snapshots", "*.tmp")); len(unfinished) > 0 {
+				seen = time.Now()
+			}
+		}
+	}
+	return ctx.Err()
 }
 
 // groupEverybody makes the groups that the rows need, and measures the last one: how long it takes, and how long others wait.
