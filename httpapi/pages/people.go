@@ -18,7 +18,12 @@ var peoplePages = []Page{
 		"rename": renameEverybody,
 	}},
 	{Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, For: api.Do.GetUser, Show: person, Acts: map[string]Act{
-		"save": savePerson, "reinvite": reinvite, "give": ownersOnlyIfSure(giveRole), "take": takeRole, "delete": deletePerson, "sign-out": signPersonOut,
+		"save":     submit(api.Do.UpdateUser, Done{Text: "The person was updated."}),
+		"reinvite": submit(api.Do.SendInvitation, Done{Text: "The invitation was sent again."}),
+		"give":     ownersOnlyIfSure(giveRole),
+		"take":     press(api.Do.TakeRole, Done{Text: "The role was removed."}, "role"),
+		"delete":   deletePerson,
+		"sign-out": press(api.Do.EndUserSessions, Done{Text: "All of their sessions have ended."}),
 	}},
 }
 
@@ -203,16 +208,6 @@ func person(v *Visit) (any, error) {
 	return shown, nil
 }
 
-func savePerson(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.UpdateUser, v.Form, v.ID)
-	return Done{Text: "The person was updated."}, err
-}
-
-func reinvite(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.SendInvitation, v.Form, v.ID)
-	return Done{Text: "The invitation was sent again."}, err
-}
-
 func giveRole(v *Visit) (Done, error) {
 	if v.Form.Get("role") == "" {
 		return Done{}, directory.Errorf(directory.KindInvalid, "role", "choose a role")
@@ -221,17 +216,7 @@ func giveRole(v *Visit) (Done, error) {
 	return Done{Text: "The role was assigned."}, err
 }
 
-func takeRole(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.TakeRole, api.None{}, v.ID, v.Form.Get("role"))
-	return Done{Text: "The role was removed."}, err
-}
-
 func deletePerson(v *Visit) (Done, error) {
 	_, err := ask(v, api.Do.DeleteUser, api.UserDeletion{}, v.ID)
 	return Done{Text: "The person was removed. You can restore them.", To: "/people", Undo: "/restore"}, err
-}
-
-func signPersonOut(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.EndUserSessions, api.None{}, v.ID)
-	return Done{Text: "All of their sessions have ended."}, err
 }
