@@ -266,8 +266,8 @@ func TestOutbox_slowReceiver(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the others are served", func() bool {
-		return len(quick.got()) == len(sids) && len(w.sink.Letters()) == 1 && w.waiting() == 50
+	eventually(t, "the others are served, and the slow one is asked", func() bool {
+		return len(quick.got()) == len(sids) && len(w.sink.Letters()) == 1 && w.waiting() == 50 && slow.asked.Load() >= queueWorkers
 	})
 	if asked := slow.asked.Load(); asked != queueWorkers || len(slow.got()) != 0 {
 		t.Errorf("the slow one was asked %d times at once", asked)
