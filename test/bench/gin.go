@@ -10,6 +10,8 @@ import (
 	"os/exec"
 
 	"github.com/gin-gonic/gin"
+
+	"domicile/internal/pause"
 )
 
 // The gin yardstick is this same program in another process: one handler that answers 1 KB.
@@ -43,7 +45,7 @@ func awaitListener(ctx context.Context, address string) error {
 		if err == nil {
 			return c.Close()
 		}
-		pause(ctx)
+		_ = pause.For(ctx, pollPause)
 	}
 	return fmt.Errorf("nothing listens on %s", address)
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/internal/pause"
 	"domicile/test/region"
 )
 
@@ -168,14 +169,19 @@ func weigh(ctx context.Context, w io.Writer, p *product, before []float64, peopl
 // has become quiet begins another within seconds.
 func awaitSnapshots(ctx context.Context, r *region.Region) error {
 	const quiet = 5 * time.Second
-	for seen := time.Now(); time.Since(seen) < quiet && ctx.Err() == nil; pause(ctx) {
+	ctx, cancel := context.WithTimeout(ctx, restartLimit)
+	defer cancel()
+	for seen := time.Now(); time.Since(seen) < quiet; {
+		if err := pause.For(ctx, pollPause); err != nil {
+			return fmt.Errorf("wait for snapshots to finish: %w", err)
+		}
 		for _, node := range r.Nodes {
 			if unfinished, _ := filepath.Glob(filepath.Join(node.Data(), "snapshots", "*.tmp")); len(unfinished) > 0 {
 				seen = time.Now()
 			}
 		}
 	}
-	return ctx.Err()
+	return nil
 }
 
 // groupEverybody makes the groups that the rows need, and measures the last one: how long it takes, and how long others wait.
@@ -205,7 +211,10 @@ func groupEverybody(ctx context.Context, w io.Writer, p *product) (err error) {
 	return err
 }
 
-const restartLimit = 5 * time.Minute
+const (
+	restartLimit = 5 * time.Minute
+	pollPause    = 5 * time.Millisecond
+)
 
 // startAlone measures how long a node needs for its data when no other one shares the machine, and kills it again.
 func startAlone(ctx context.Context, node *region.Node) (time.Duration, error) {
@@ -221,7 +230,7 @@ func startAlone(ctx context.Context, node *region.Node) (time.Duration, error) {
 		if time.Since(began) > restartLimit || ctx.Err() != nil {
 			return 0, fmt.Errorf("a node alone: %w", err)
 		}
-		pause(ctx)
+		_ = pause.For(ctx, pollPause)
 	}
 }
 
@@ -239,7 +248,7 @@ func restart(ctx context.Context, p *product) (time.Duration, error) {
 		if _, last = p.create(c, fmt.Sprintf("restart-%d", time.Since(began))); last == nil {
 			return time.Since(began), nil
 		}
-		pause(ctx)
+		_ = pause.For(ctx, pollPause)
 	}
 	return 0, fmt.Errorf("no write %s after the restart: %w", restartLimit, last)
 }
@@ -284,11 +293,4 @@ func metric(ctx context.Context, r *region.Region, path, name string) ([]float64
 		return nil, fmt.Errorf("%d of %d nodes told their %s", len(values), len(r.Nodes), name)
 	}
 	return values, nil
-}
-
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(5 * time.Millisecond):
-	case <-ctx.Done():
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"domicile/internal/pause"
 	"domicile/test/region"
 )
 
@@ -43,7 +44,7 @@ func (l *load) during(ctx context.Context, scim region.API, do func() error) err
 	var group errgroup.Group
 	for range clients {
 		group.Go(func() error {
-			for pause(doing, clientPause) {
+			for pause.For(doing, clientPause) == nil {
 				if err := l.create(ctx, scim); err != nil {
 					return fmt.Errorf("a request failed at %s: %w", time.Now().Format(time.TimeOnly), err)
 				}

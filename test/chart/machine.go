@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"domicile/internal/pause"
 )
 
 const machineName = "machine"
@@ -29,7 +31,7 @@ func newMachine(ctx context.Context, kube kubernetes, binary, dir string, fail f
 // run starts the pods that appear, and tells those that are being deleted.
 func (m *machine) run(ctx context.Context) error {
 	deleters := make(map[string]context.CancelFunc) // by uid
-	for pause(ctx, 400*time.Millisecond) {
+	for pause.For(ctx, 400*time.Millisecond) == nil {
 		var pods struct{ Items []pod }
 		hosts, err := m.services.follow(ctx)
 		if err := errors.Join(err, m.kube.get(ctx, core+"/pods", &pods)); err != nil {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"domicile/internal/pause"
 )
 
 func main() {
@@ -95,18 +97,8 @@ func execute(ctx context.Context, name string, args ...string) error {
 // await tries for up to two minutes.
 func await(ctx context.Context, try func() error) error {
 	for end := time.Now().Add(2 * time.Minute); ; {
-		if err := try(); err == nil || time.Now().After(end) || !pause(ctx, 500*time.Millisecond) {
+		if err := try(); err == nil || time.Now().After(end) || pause.For(ctx, 500*time.Millisecond) != nil {
 			return err
 		}
-	}
-}
-
-// pause reports whether to go on.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"net/http"
 
+	"domicile/internal/pause"
 	"domicile/test/region"
 )
 
@@ -45,7 +46,7 @@ func (p *process) verdicts(ctx context.Context, probe *probe) iter.Seq[bool] {
 	}
 	client := &http.Client{Timeout: seconds(probe.TimeoutSeconds)}
 	return func(yield func(bool) bool) {
-		for failures := 0; pause(ctx, seconds(probe.PeriodSeconds)); {
+		for failures := 0; pause.For(ctx, seconds(probe.PeriodSeconds)) == nil; {
 			failures++
 			if status, _, _ := region.Call(ctx, client, http.MethodGet, url, "", "", nil); status == http.StatusOK {
 				failures = 0

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"domicile/internal/pause"
 )
 
 // Node is one node process.
@@ -177,7 +179,7 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 		if n.PID() == 0 {
 			return fmt.Errorf("node %s ended (%v); log:\n%s", n.Name, n.exit, n.logTail())
 		}
-		if pause(ctx, 20*time.Millisecond) != nil {
+		if pause.For(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("node %s is not ready; log:\n%s", n.Name, n.logTail())
 		}
 	}

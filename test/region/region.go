@@ -18,6 +18,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"domicile/cmd/domicile/node/config"
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 	"domicile/test/port"
 )
@@ -261,7 +262,7 @@ func (r *Region) Leader(ctx context.Context) (*Node, error) {
 				return node, nil
 			}
 		}
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
+		if err := pause.For(ctx, 20*time.Millisecond); err != nil {
 			return nil, errors.New("no node leads")
 		}
 	}
@@ -391,12 +392,3 @@ func (o *Options) addresses() ([]address, error) {
 
 // Loopback is host:port of a port of this machine's own.
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
