@@ -2,7 +2,9 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -10,10 +12,11 @@ import (
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
+	"domicile/cluster/storage"
 	"domicile/fsm/directory"
 )
 
-// onFaultyDisks starts three nodes whose disks hang and fail when they are told to.
+// onFaultyDisks starts three nodes whose disks fill up, hang and fail when they are told to.
 func onFaultyDisks(t *testing.T) (c *clustertest.Cluster, disk func(node int) *cluster.FaultyDisk) {
 	t.Helper()
 	disks := map[string]*cluster.FaultyDisk{}
@@ -145,6 +148,46 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 	}
 	release()
 	c.SameDigests()
+}
+
+// setFull fills a node's disk or makes room on it, and waits until the node has noticed.
+func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
+	t.Helper()
+	disk.Full.Store(full)
+	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.Ready(), storage.ErrLow) == full }, nil)
+}
+
+// Only one node has room at a time. It must lead, however often the others have handed over before.
+func TestDisk_theNodeWithRoomLeads(t *testing.T) {
+	c, disks := onFaultyDisks(t)
+	for round := range 5 {
+		roomy := c.Followers()[round%2]
+		setFull(t, c.Node(roomy), disks(roomy), false)
+		for _, node := range []int{(roomy + 1) % 3, (roomy + 2) % 3} {
+			setFull(t, c.Node(node), disks(node), true)
+		}
+		propose(t, c.Node(roomy), clustertest.CreateOrganization(round))
+		if leader := c.Leader(); leader != roomy {
+			t.Fatalf("round %d: node %d leads, and only node %d has room", round, leader, roomy)
+		}
+	}
+}
+
+// Where no node has room, a leader that refuses writes is better than one that changes all the time.
+func TestDisk_withoutRoomTheLeaderStays(t *testing.T) {
+	c, disks := onFaultyDisks(t)
+	leader, followers := c.Leader(), c.Followers()
+	for _, node := range append(followers, leader) {
+		setFull(t, c.Node(node), disks(node), true)
+	}
+	for _, to := range []string{"", c.Name(followers[0])} {
+		err := c.Node(leader).HandOver(t.Context(), to)
+		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "disk") {
+			t.Errorf("hand over to %q: %v, want a refusal that names the disk", to, err)
+		}
+	}
+	setFull(t, c.Node(followers[1]), disks(followers[1]), false)
+	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 }
 
 // The ledger of a node that has stopped for good is not proposed to for ever: the caller hears of it in time.

@@ -3,14 +3,18 @@ package cluster
 import (
 	"context"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"domicile/cluster/storage"
 	"domicile/fsm"
 	"domicile/fsm/state"
 )
 
-// FaultyDisk is a disk whose writes to the log hang or fail while it is told so.
+// FaultyDisk is a disk that is full, or whose writes to the log hang or fail, while it is told so.
 type FaultyDisk struct {
+	Full atomic.Bool
+
 	mu   sync.Mutex
 	hang chan struct{} // open while hanging; guarded by mu
 	fail error         // answered to a write that was done; guarded by mu
@@ -50,10 +54,17 @@ func (d *FaultyDisk) Call(op string, call func() error) error {
 	return fail
 }
 
-// StartOn is Start on a disk that can hang or fail.
+func (d *FaultyDisk) space(string) (free, total uint64, err error) {
+	if d.Full.Load() {
+		return 0, 1 << 40, nil
+	}
+	return 1 << 39, 1 << 40, nil
+}
+
+// StartOn is Start on a disk that can fill up, hang or fail.
 func StartOn(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error) {
 	settings := storage.DefaultSettings()
-	settings.Faults = disk
+	settings.Faults, settings.DiskSpace, settings.Survey = disk, disk.space, 20*time.Millisecond
 	return start(ctx, config, settings)
 }
 

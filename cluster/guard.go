@@ -65,21 +65,18 @@ func (g *guard) knock(ctx context.Context) {
 	}
 }
 
-// yieldPause is how long a node that handed over because of its disk keeps the leadership when it comes back: where no
-// node has room, a leader that refuses writes is better than one that changes all the time.
-const yieldPause = time.Minute
-
-// yield hands leadership over when this node's disk can take no writes: the others may have room.
+// yield hands leadership over while this node's disk can take no writes. If no other one can, this node keeps leading, so reads go on.
 func (g *guard) yield(ctx context.Context) {
-	var last time.Time
+	warned := false
 	for pause.For(ctx, guardPause/4) == nil {
-		if g.node.raft.State() != raft.Leader || g.node.storage.Healthy() == nil || time.Since(last) < yieldPause {
-			continue
+		var err error
+		if g.node.raft.State() == raft.Leader && g.node.storage.Healthy() != nil {
+			err = g.node.members.handOver(ctx, "")
 		}
-		last = time.Now()
-		if err := g.node.members.handOver(ctx, ""); err != nil {
+		if err != nil && !warned {
 			g.node.logger.Warn("hand over because of the disk", "error", err)
 		}
+		warned = err != nil
 	}
 }
 

@@ -126,7 +126,7 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	return servers[i : i+1], nil
 }
 
-// successor returns the first of the candidates that answers and keeps up. raft would pick by what it last heard of them, and
+// successor returns the first of the candidates that says it can lead. raft would pick by what it last heard of them, and
 // take no writes while it waits for one that hangs.
 func (m *membership) successor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, successorPatience)
@@ -134,7 +134,7 @@ func (m *membership) successor(ctx context.Context, candidates []raft.Server) (r
 	answers := make(chan raft.Server, len(candidates))
 	for _, candidate := range candidates {
 		go func() {
-			if !m.isCurrent(ctx, candidate) {
+			if !m.canLead(ctx, candidate) {
 				candidate = raft.Server{}
 			}
 			answers <- candidate
@@ -146,9 +146,10 @@ func (m *membership) successor(ctx context.Context, candidates []raft.Server) (r
 		}
 	}
 	if len(candidates) == 1 {
-		return raft.Server{}, unavailable(nil, "%s does not answer or does not keep up, so it cannot take over", peer.NodeName(candidates[0].ID))
+		return raft.Server{}, unavailable(nil, "%s does not answer, does not keep up or has a full or stalled disk, so it cannot take over",
+			peer.NodeName(candidates[0].ID))
 	}
-	return raft.Server{}, unavailable(nil, "no other voter answers and keeps up, so none can take over")
+	return raft.Server{}, unavailable(nil, "no other voter answers, keeps up and has a disk that takes writes, so none can take over")
 }
 
 // named matches a member by its node's name or its id.

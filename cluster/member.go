@@ -294,29 +294,3 @@ func (m *membership) goesOnWithout(ctx context.Context, leaving raft.Server) err
 	}
 	return nil
 }
-
-// isCurrent reports whether a member answers and its log is not far behind.
-func (m *membership) isCurrent(ctx context.Context, server raft.Server) bool {
-	p, err := m.progress(ctx, peer.ParseAddress(server.Address))
-	return err == nil && p.last+promoteLag >= m.raft.LastIndex()
-}
-
-// progress is how far a member has come, and what it supports.
-type progress struct {
-	last  uint64 // newest entry in its log
-	seq   uint64 // newest command that it has applied
-	level uint64 // newest level that it supports
-}
-
-// progress asks a member how far it has come.
-func (m *membership) progress(ctx context.Context, member peer.Address) (progress, error) {
-	r, err := m.ask(ctx, member, callProgress)
-	if err != nil {
-		return progress{}, err
-	}
-	p := progress{last: r.Uint(), seq: r.Uint(), level: 1}
-	if r.Len() > 0 { // the first release did not say
-		p.level = r.Uint()
-	}
-	return p, r.Err()
-}

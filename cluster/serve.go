@@ -193,28 +193,6 @@ func (s *session) index(ctx context.Context, _ *wire.Reader, w *wire.Writer) err
 	return nil
 }
 
-// progress tells how far this node has come, for the leader that considers giving it a vote, and what it supports. Asked with the seq of a
-// command, it answers as soon as that is applied here, or says after a while how far it is; releases before v0.7 say that at once.
-func (s *session) progress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
-	if r.Len() > 0 {
-		ctx, cancel := context.WithTimeout(ctx, silentAfter)
-		defer cancel()
-		_ = s.node.fsm.WaitSeq(ctx, r.Uint())
-		w.Uint(s.node.raft.LastIndex())
-		w.Uint(s.node.fsm.View().Seq())
-		return r.Done()
-	}
-	w.Uint(s.node.raft.LastIndex())
-	w.Uint(s.node.fsm.View().Seq())
-	w.Uint(command.MaxLevel)
-	health := s.node.health()
-	w.Text(health.Version)
-	w.Uint(uint64(health.Certificate.Unix()))
-	w.Uint(health.DiskFree)
-	w.Uint(health.DiskSize)
-	return nil
-}
-
 // lost answers whether this node, too, finds the leader's process gone, and how far its log reaches.
 func (s *session) lost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	server := raft.ServerAddress(r.Text())

@@ -137,17 +137,12 @@ func (n *Node) Survey(ctx context.Context) []directory.Member {
 				m.State, m.Health = directory.MemberUp, n.health()
 				return
 			}
-			answer, err := n.members.ask(ctx, peer.Address{ID: raft.ServerID(m.ID), Host: m.Address}, callProgress)
+			p, err := n.members.progress(ctx, peer.Address{ID: raft.ServerID(m.ID), Host: m.Address})
 			if err != nil {
 				m.State = directory.MemberDown
 				return
 			}
-			_, m.Seq, _ = answer.Uint(), answer.Uint(), answer.Uint()
-			m.State, m.Version = directory.MemberUp, answer.Text()
-			if end := answer.Uint(); end > 0 {
-				m.Certificate = time.Unix(int64(end), 0).UTC()
-			}
-			m.DiskFree, m.DiskSize = answer.Uint(), answer.Uint()
+			m.State, m.Health = directory.MemberUp, p.Health
 		})
 	}
 	asked.Wait()

@@ -40,7 +40,7 @@ func startSurvey(config Config, bolt *raftboltdb.BoltStore, metrics *metrics) *s
 	s := &survey{set: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop}
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
-	s.done.Go(func() { bolt.RunMetrics(ctx, s.set.survey) }) // the free list's gauges, see telemetry.RaftSink
+	s.done.Go(func() { bolt.RunMetrics(ctx, s.set.Survey) }) // the free list's gauges, see telemetry.RaftSink
 	return s
 }
 
@@ -61,7 +61,7 @@ func (s *survey) Healthy() error {
 }
 
 func (s *survey) run(ctx context.Context) {
-	ticker := time.NewTicker(s.set.survey)
+	ticker := time.NewTicker(s.set.Survey)
 	defer ticker.Stop()
 	for {
 		select {
@@ -78,7 +78,7 @@ func (s *survey) measure() {
 		s.metrics.fileBytes.Set(float64(file.Size()))
 	}
 	s.metrics.freePageBytes.Set(float64(s.bolt.Stats().FreeAlloc))
-	free, total, err := s.set.diskSpace(s.dir)
+	free, total, err := s.set.DiskSpace(s.dir)
 	if err != nil {
 		s.logger.Warn("cannot measure the disk", "error", err)
 		return

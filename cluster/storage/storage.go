@@ -49,7 +49,6 @@ type Storage struct {
 type Settings struct {
 	slow        time.Duration // a call that runs longer is counted and logged
 	tick        time.Duration // how often the watchdog looks
-	survey      time.Duration // how often the disk is measured
 	lockTimeout time.Duration // how long to wait for another process that uses the directory
 
 	// raft.db is rewritten at start if it has more than compactFree free bytes and more than compactRatio times as many
@@ -60,9 +59,10 @@ type Settings struct {
 	// Writes stop when less than minFree bytes and less than minFreePercent of the disk are free.
 	minFree        uint64
 	minFreePercent uint64
-	diskSpace      func(dir string) (free, total uint64, err error)
 
-	Faults Faults // nil: none
+	Survey    time.Duration // how often the disk is measured
+	DiskSpace func(dir string) (free, total uint64, err error)
+	Faults    Faults // nil: none
 }
 
 // Faults lets a test delay, hang or fail a call where a disk would, while the watchdog's clock is running. Call carries the
@@ -76,13 +76,13 @@ func DefaultSettings() Settings {
 	return Settings{
 		slow:           2 * time.Second,
 		tick:           250 * time.Millisecond,
-		survey:         2 * time.Second,
 		lockTimeout:    5 * time.Second,
 		compactFree:    1 << 30,
 		compactRatio:   4,
 		minFree:        2 << 30,
 		minFreePercent: 10,
-		diskSpace:      diskSpace,
+		Survey:         2 * time.Second,
+		DiskSpace:      diskSpace,
 	}
 }
 

@@ -45,7 +45,7 @@ type workbench struct {
 func newWorkbench(t *testing.T) *workbench {
 	t.Helper()
 	set := DefaultSettings()
-	set.diskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // whatever this disk has
+	set.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // whatever this disk has
 	return &workbench{
 		dir:     t.TempDir(),
 		ring:    seal.GenerateKeyring(),

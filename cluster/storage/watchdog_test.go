@@ -174,12 +174,12 @@ func TestWatchdogFault(t *testing.T) {
 func TestStorageLow(t *testing.T) {
 	const gib = 1 << 30
 	bench := newWorkbench(t)
-	bench.set.survey = time.Millisecond
+	bench.set.Survey = time.Millisecond
 	var free, total atomic.Uint64
 	var broken atomic.Bool
 	free.Store(50 * gib)
 	total.Store(100 * gib)
-	bench.set.diskSpace = func(dir string) (uint64, uint64, error) {
+	bench.set.DiskSpace = func(dir string) (uint64, uint64, error) {
 		if dir != bench.dir {
 			t.Errorf("measured %s", dir)
 		}
@@ -223,7 +223,7 @@ func TestStorageLow(t *testing.T) {
 // The real measure, with limits that no disk and every disk meets.
 func TestStorageLowOnThisDisk(t *testing.T) {
 	bench := newWorkbench(t)
-	bench.set.diskSpace = diskSpace
+	bench.set.DiskSpace = diskSpace
 	bench.set.minFreePercent = 100
 	bench.set.minFree = 1 << 62
 	s := bench.open(t)
@@ -232,7 +232,7 @@ func TestStorageLowOnThisDisk(t *testing.T) {
 		t.Errorf("answered %v", err)
 	}
 	bench = newWorkbench(t)
-	bench.set.diskSpace = diskSpace
+	bench.set.DiskSpace = diskSpace
 	bench.set.minFree = 0
 	s = bench.open(t)
 	defer closeStorage(t, s)
