@@ -187,12 +187,17 @@ func (m *mirror) fault(format string, args ...any) { m.side.score.fault("MIRROR:
 
 // catchUp reads all that there is, while nobody writes.
 func (m *mirror) catchUp(ctx context.Context) {
-	for ctx.Err() == nil {
+	for heard := time.Now(); ctx.Err() == nil; {
 		page, ok := m.page(0)
+		if !ok && time.Since(heard) > settleTimeout {
+			m.fault("no events could be read for %s", settleTimeout)
+			return
+		}
 		if !ok {
 			_ = rest(ctx, 50*time.Millisecond)
 			continue
 		}
+		heard = time.Now()
 		m.take(&page)
 		if len(page.Events) == 0 {
 			return

@@ -196,6 +196,11 @@ func (s *side) unsettled(ctx context.Context) string {
 		if state.Seq+maxBehind < newest {
 			return fmt.Sprintf("%s is %d commands behind", state.Node, newest-state.Seq)
 		}
+		for _, member := range state.Members {
+			if !member.Voter { // a node with a new disk is ready before it votes, and the next strike would hit a majority
+				return member.Node + " has no vote yet"
+			}
+		}
 	}
 	return ""
 }

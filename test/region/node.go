@@ -51,6 +51,11 @@ type Status struct {
 	Term   uint64 `json:"term"`
 	Seq    uint64 `json:"seq"`
 	Level  uint64 `json:"level"`
+
+	Members []struct {
+		Node  string `json:"node"`
+		Voter bool   `json:"voter"`
+	} `json:"members"`
 }
 
 // Use makes the node run another binary from its next start on.
