@@ -2,9 +2,9 @@ package directory
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"slices"
 	"strings"
-	"unicode/utf8"
 	"unsafe"
 )
 
@@ -78,30 +78,21 @@ var candidates = func() (table [256][]int) {
 // bucketOf needs six bytes.
 func bucketOf(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ text[5]<<3 }
 
-// packable reports whether a text has no byte that is a code.
-func packable(text string) bool {
-	const ones, high = 0x0101010101010101, 0x8080808080808080
-	rest := text
-	for ; len(rest) >= 8; rest = rest[8:] {
-		eight := uint64(rest[0]) | uint64(rest[1])<<8 | uint64(rest[2])<<16 | uint64(rest[3])<<24 |
-			uint64(rest[4])<<32 | uint64(rest[5])<<40 | uint64(rest[6])<<48 | uint64(rest[7])<<56
-		if eight&high != 0 {
-			return packableSlowly(text)
-		}
-		if (eight-ones*(lastControl+1))&high != 0 {
-			return false
-		}
-	}
-	return packableSlowly(rest)
+func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
+
+// beforeCode counts the bytes of a little-endian word that stand before the first code.
+func beforeCode(eight uint64) int {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	control, high := (eight-ones*(lastControl+1))&^eight, (^eight-ones*(0x100-firstHigh))&eight
+	return bits.TrailingZeros64((control|high)&highs) / 8
 }
 
-func packableSlowly(text string) bool {
-	for i := range len(text) {
-		if text[i] <= lastControl {
-			return false
-		}
+// packable reports whether a text has no byte that is a code.
+func packable(text string) bool {
+	for len(text) >= 8 && beforeCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
+		text = text[8:]
 	}
-	return utf8.ValidString(text)
+	return !slices.ContainsFunc([]byte(text[:min(len(text), 8)]), isCode)
 }
 
 // appendPacked appends a text with codes in place of fragments.
@@ -210,25 +201,29 @@ func (d Document) Append(out []byte) []byte {
 	if length == 0 {
 		return append(out, packed...)
 	}
-	from := 0
-	for i := 0; i < len(packed); i++ {
-		c := packed[i]
-		if !isCode(c) {
-			continue
+	at := len(out)
+	out = slices.Grow(out, length)[:at+length]
+	for i := 0; i < len(packed); {
+		if i+8 <= len(packed) { // copies eight bytes, and keeps those before a code
+			eight := binary.LittleEndian.Uint64([]byte(packed[i : i+8]))
+			binary.LittleEndian.PutUint64(out[at:], eight)
+			plain := beforeCode(eight)
+			if at, i = at+plain, i+plain; plain == 8 {
+				continue
+			}
 		}
-		out = append(out, packed[from:i]...)
-		if c == twoBytes {
-			i++
-			out = append(out, fragments[packed[i]]...)
-		} else {
-			out = append(out, meaning[c]...)
+		switch c := packed[i]; {
+		case c == twoBytes:
+			at, i = at+copy(out[at:], fragments[packed[i+1]]), i+2
+		case isCode(c):
+			at, i = at+copy(out[at:], meaning[c]), i+1
+		default:
+			out[at] = c
+			at, i = at+1, i+1
 		}
-		from = i + 1
 	}
-	return append(out, packed[from:]...)
+	return out
 }
-
-func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
 // Member finds a text of the document itself, none of an object in it, where that can be seen without unpacking: sure is false where it cannot.
 // The members must come as the SCIM service orders them: texts stand before all objects but the name.

@@ -97,11 +97,11 @@ func BenchmarkDocument(b *testing.B) {
 			d.Member("displayName")
 		}
 	})
-	b.Run("text", func(b *testing.B) {
-		d := Pack(stored)
+	b.Run("unpack", func(b *testing.B) {
+		d, out := Pack(stored), make([]byte, 0, len(stored))
 		b.ReportAllocs()
 		for b.Loop() {
-			d.Text()
+			d.Append(out)
 		}
 	})
 }
