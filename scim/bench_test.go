@@ -14,7 +14,7 @@ const benchUser = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn
 	`"phoneNumbers":[{"value":"+1 555 0100","type":"work"}],` +
 	`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"department":"Tooling","employeeNumber":"%[1]d"}}`
 
-// benchWorld has n users, a tenth of them in one group each.
+// benchWorld has n users, each in one group of a hundred.
 func benchWorld(b *testing.B, n int) (w *world, ids []string) {
 	b.Helper()
 	w = newWorld(b)
@@ -23,7 +23,7 @@ func benchWorld(b *testing.B, n int) (w *world, ids []string) {
 	}
 	for i := 0; i < n; i += 100 {
 		members := ""
-		for j := i; j < min(i+10, n); j++ {
+		for j := i; j < min(i+100, n); j++ {
 			members += `,{"value":"` + ids[j] + `"}`
 		}
 		w.create(b, scim.Groups, fmt.Sprintf(`{"schemas":[%q],"displayName":"group %d","members":[%s]}`, groupURN, i, members[1:]))

@@ -47,7 +47,7 @@ var indexes = [kinds][]index{
 			if !ok {
 				return func(func(record) bool) {}
 			}
-			return linked(o, o.GroupsOf(member.number))
+			return linked(o, o.GroupsOf(member.number), numberedGroup)
 		}},
 		{"displayName", filter.Sw, func(o *state.Organization, v string) iter.Seq[record] {
 			return records(o.GroupsByNamePrefix(directory.Fold(v)), groupRecord)
@@ -94,7 +94,7 @@ func membersBelow(o *state.Organization, id string) iter.Seq[record] {
 		queue := []directory.Number{top.number}
 		seen := map[directory.Number]bool{top.number: true}
 		for i := 0; i < len(queue) && i < maxIndirect; i++ {
-			for r := range linked(o, o.MembersOf(queue[i])) {
+			for r := range linked(o, o.MembersOf(queue[i]), numbered) {
 				if seen[r.number] {
 					continue
 				}

@@ -138,6 +138,10 @@ func numbered(o *state.Organization, n directory.Number) (record, bool) {
 		r := userRecord(u)
 		return r, r.visible()
 	}
+	return numberedGroup(o, n)
+}
+
+func numberedGroup(o *state.Organization, n directory.Number) (record, bool) {
 	if g, ok := o.GroupByNumber(n); ok {
 		r := groupRecord(g)
 		return r, r.visible()

@@ -115,15 +115,12 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 }
 
 func (v *view) spliceGroups(out []byte, r *record) []byte {
-	if !v.InGroup(r.number) {
-		return out
-	}
+	var few [16]directory.Number
+	direct := slices.AppendSeq(few[:0], v.GroupsOf(r.number))
 	mark := len(out)
 	out = append(out, `"groups":[`...)
 	start := len(out)
-	var few [16]directory.Number
-	direct := slices.AppendSeq(few[:0], v.GroupsOf(r.number))
-	out = v.appendLinks(out, linked(v.Organization, slices.Values(direct)), "direct")
+	out = v.appendLinks(out, linked(v.Organization, slices.Values(direct), numberedGroup), "direct")
 	if len(out) == start {
 		return out[:mark] // none that is shown
 	}
@@ -139,14 +136,14 @@ func (v *view) members(r *record) iter.Seq[record] {
 	if r.isNew() || r.links != nil {
 		return slices.Values(r.links)
 	}
-	return linked(v.Organization, v.MembersOf(r.number))
+	return linked(v.Organization, v.MembersOf(r.number), numbered)
 }
 
 // linked are the visible records behind the numbers of one side of a membership.
-func linked(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[record] {
+func linked(o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool)) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for n := range numbers {
-			if r, ok := numbered(o, n); ok && !yield(r) {
+			if r, ok := find(o, n); ok && !yield(r) {
 				return
 			}
 		}
@@ -209,7 +206,7 @@ func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	}
 	var found []record
 	for i := 0; i < len(queue) && i < maxIndirect; i++ {
-		if r, ok := numbered(o, queue[i]); ok && i >= len(direct) {
+		if r, ok := numberedGroup(o, queue[i]); ok && i >= len(direct) {
 			found = append(found, r)
 		}
 		for n := range o.GroupsOf(queue[i]) {
@@ -274,7 +271,7 @@ func (v *view) add(o schema.Object, r *record, name string) {
 			return
 		}
 		direct := slices.Collect(v.GroupsOf(r.number))
-		if links := v.links(linked(v.Organization, slices.Values(direct)), "direct"); len(links) > 0 {
+		if links := v.links(linked(v.Organization, slices.Values(direct), numberedGroup), "direct"); len(links) > 0 {
 			indirect := v.links(slices.Values(indirectGroups(v.Organization, direct)), "indirect")
 			o[name] = append(links, indirect...)
 		}

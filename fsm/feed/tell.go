@@ -293,6 +293,12 @@ func (t *telling) team(id directory.TeamID, before state.Place) {
 
 // members tells who came into which group and who left, by group.
 func (t *telling) members() {
+	if joined := t.changes.Joined; len(joined.Members) > 0 && len(t.changes.Members) == 0 { // they may be many, and are in order
+		row := t.membersRow(directory.GroupMemberAdded, joined.Group)
+		row.People = slices.Clone(joined.Members)
+		t.add(row)
+		return
+	}
 	var came, left []state.Member
 	for _, number := range t.changes.Joined.Members {
 		member := state.Member{Group: t.changes.Joined.Group, Member: number}
@@ -322,18 +328,22 @@ func (t *telling) membersOf(kind directory.EventKind, members []state.Member) {
 			if row != nil {
 				t.add(row)
 			}
-			group, there := t.organization.GroupByNumber(member.Group)
-			if !there {
-				group = t.changes.Groups[member.Group]
-			}
-			row = groupRow(kind, group)
-			row.Number = 0
+			row = t.membersRow(kind, member.Group)
 		}
 		row.People = append(row.People, member.Member)
 	}
 	if row != nil {
 		t.add(row)
 	}
+}
+
+// membersRow is about members of a group, which may be gone.
+func (t *telling) membersRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
+	group, there := t.organization.GroupByNumber(n)
+	if !there {
+		group = t.changes.Groups[n]
+	}
+	return &directory.EventRow{Kind: kind, ID: group.ID, Name: group.DisplayName}
 }
 
 // accessChange is what happened to somebody's access.

@@ -32,6 +32,30 @@ func (t *Of[T]) Set(item T) (T, bool)   { return t.own().Set(item) }
 func (t *Of[T]) Delete(key T) (T, bool) { return t.own().Delete(key) }
 func (t *Of[T]) PopMin() (T, bool)      { return t.own().PopMin() }
 
+// few is how many items most loops need, such as those over the groups of a person.
+const few = 8
+
+// From iterates in order from the first item that is not before pivot. It fetches the items, because a loop whose body is handed to an interface
+// costs several allocations.
+func (t Of[T]) From(pivot T) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		items, n := t.few(pivot)
+		for i := range n {
+			if !yield(items[i]) {
+				return
+			}
+		}
+		if n < few {
+			return
+		}
+		for next := t.after(items[few-1]); ; {
+			if item, ok := next(); !ok || !yield(item) {
+				return
+			}
+		}
+	}
+}
+
 // Fill adds many items, which it sorts: in a row they go into a tree much faster.
 func (t *Of[T]) Fill(items []T) {
 	nodes := t.own()
@@ -74,9 +98,11 @@ type nodes[T any] interface {
 	Less(a, b T) bool
 
 	copy() nodes[T]
+	few(pivot T) (items [few]T, n int) // the first items that are not before pivot
+	after(item T) func() (T, bool)     // gives those after an item that is there, one with each call
+
 	First(pivot T) (T, bool)    // the first item that is not before pivot
 	All() iter.Seq[T]           // everything in order
-	From(pivot T) iter.Seq[T]   // in order from the first item that is not before pivot
 	At(index int) iter.Seq[T]   // in order from the item at a position, counted from 0
 	Backwards() iter.Seq[T]     // everything in the other order
 	Before(pivot T) iter.Seq[T] // in the other order from the last item that is not after pivot
@@ -122,8 +148,22 @@ func (t *btreeOf[T]) Last(pivot T) (found T, ok bool) {
 	return found, ok
 }
 
-func (t *btreeOf[T]) From(pivot T) iter.Seq[T] {
-	return func(yield func(T) bool) { t.Ascend(pivot, yield) }
+func (t *btreeOf[T]) few(pivot T) (items [few]T, n int) {
+	t.Ascend(pivot, func(item T) bool {
+		items[n] = item
+		n++
+		return n < few
+	})
+	return items, n
+}
+
+func (t *btreeOf[T]) after(item T) func() (T, bool) {
+	cursor := t.Iter()
+	cursor.Seek(item)
+	return func() (T, bool) {
+		ok := cursor.Next()
+		return cursor.Item(), ok
+	}
 }
 
 func (t *btreeOf[T]) All() iter.Seq[T] {

@@ -124,7 +124,10 @@ func Members(o Object) []Member {
 	seen := make(map[string]bool, len(list))
 	for _, element := range list {
 		e, _ := element.(Object)
-		m := Member{ID: String(e, "value"), Type: String(e, "type"), Display: String(e, "display")}
+		var m Member
+		m.ID, _ = e["value"].(string)
+		m.Type, _ = e["type"].(string)
+		m.Display, _ = e["display"].(string)
 		if m.ID == "" || seen[m.ID] {
 			continue
 		}

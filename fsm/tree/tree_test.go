@@ -1,0 +1,33 @@
+package tree
+
+import (
+	"slices"
+	"testing"
+)
+
+// evens has the first n even numbers.
+func evens(n int) (set Of[int], all []int) {
+	set = New(func(a, b int) bool { return a < b })
+	for i := range n {
+		set.Set(2 * i)
+		all = append(all, 2*i)
+	}
+	return set, all
+}
+
+func TestFrom(t *testing.T) {
+	for _, n := range []int{0, 1, few - 1, few, few + 1, 20 * degree} {
+		set, all := evens(n)
+		for pivot := -1; pivot <= 2*n; pivot++ {
+			first, _ := slices.BinarySearch(all, pivot)
+			if got := slices.Collect(set.From(pivot)); !slices.Equal(got, all[first:]) {
+				t.Fatalf("%d items, from %d: %v", n, pivot, got)
+			}
+		}
+		for end := range min(n, 2*few) {
+			if got := slices.Collect(While(set.From(0), func(item int) bool { return item < 2*end })); !slices.Equal(got, all[:end]) {
+				t.Fatalf("%d items, the first %d: %v", n, end, got)
+			}
+		}
+	}
+}
