@@ -9,6 +9,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/text/feature/plural"
@@ -28,7 +29,7 @@ type Language struct {
 	Name    string // as its speakers call it
 	tag     language.Tag
 	texts   map[string]forms // by the English text
-	sayings []saying
+	sayings func() []saying
 	printer *message.Printer // writes numbers as the language does
 }
 
@@ -62,6 +63,7 @@ func readLanguages() []*Language {
 func readLanguage(code string) *Language {
 	tag := language.MustParse(code)
 	l := &Language{Code: code, tag: tag, texts: map[string]forms{}, printer: message.NewPrinter(tag)}
+	var told []string
 	for _, file := range must(fs.Glob(textFiles, "translations/"+code+"/*.json")) {
 		texts := make(map[string]forms)
 		if err := json.Unmarshal(must(textFiles.ReadFile(file)), &texts); err != nil {
@@ -69,12 +71,10 @@ func readLanguage(code string) *Language {
 		}
 		maps.Copy(l.texts, texts)
 		if path.Base(file) == "api.json" {
-			for _, english := range slices.Sorted(maps.Keys(texts)) {
-				l.sayings = append(l.sayings, sayingOf(english))
-			}
-			slices.SortStableFunc(l.sayings, func(a, b saying) int { return b.words - a.words })
+			told = slices.Sorted(maps.Keys(texts))
 		}
 	}
+	l.sayings = sync.OnceValue(func() []saying { return sayingsOf(told) }) // compiling them would delay every start
 	l.Name = l.Text(languageName)
 	return l
 }

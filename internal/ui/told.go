@@ -2,6 +2,7 @@ package ui
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -20,14 +21,19 @@ var written = strings.NewReplacer("%d", `(-?\d+)`, "%q", `("(?:[^"\\]|\\.)*")`, 
 
 var verb = regexp.MustCompile(`%[dqs]`)
 
-func sayingOf(english string) saying {
-	pattern := regexp.MustCompile(`^(?s:` + written.Replace(regexp.QuoteMeta(english)) + `)$`)
-	return saying{english, pattern, verb.FindAllString(english, -1), len(verb.ReplaceAllString(english, ""))}
+// sayingsOf compiles messages, and orders them as they are tried.
+func sayingsOf(messages []string) (all []saying) {
+	for _, english := range messages {
+		pattern := regexp.MustCompile(`^(?s:` + written.Replace(regexp.QuoteMeta(english)) + `)$`)
+		all = append(all, saying{english, pattern, verb.FindAllString(english, -1), len(verb.ReplaceAllString(english, ""))})
+	}
+	slices.SortStableFunc(all, func(a, b saying) int { return b.words - a.words })
+	return all
 }
 
 // Told translates an English message of the API. A message without a translation stays as it is.
 func (l *Language) Told(said string) string {
-	for _, s := range l.sayings {
+	for _, s := range l.sayings() {
 		found := s.pattern.FindStringSubmatch(said)
 		if found == nil {
 			continue
