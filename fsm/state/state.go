@@ -187,23 +187,21 @@ func (o *Organization) addUser(old, user *directory.User) {
 
 // fill adds the users of an organization that has none yet, as addUser does, but all at once: a node that starts waits for it.
 func (o *Organization) fill(users []*directory.User) {
-	byName := slices.Clone(users)
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
 		o.users.Fill(users)
-		slices.SortFunc(users, func(a, b *directory.User) int { return cmp.Compare(a.Number, b.Number) })
+		byNumber := slices.SortedFunc(slices.Values(users), func(a, b *directory.User) int { return cmp.Compare(a.Number, b.Number) })
 		o.names.Fill(func(yield func(directory.Number, string) bool) {
-			for _, user := range users {
+			for _, user := range byNumber {
 				if !yield(user.Number, lineOf(user)) {
 					return
 				}
 			}
 		})
 	})
-	o.usersName.Fill(byName) // sorts them
 	var external []*directory.User
 	emails, sorted := make([]emailRow, 0, len(users)), make([]sortedName, 0, len(users))
-	for _, user := range byName { // the order of their addresses, or nearly so, where these are the user names
+	for _, user := range users {
 		if user.ExternalID != "" {
 			external = append(external, user)
 		}
@@ -212,9 +210,10 @@ func (o *Organization) fill(users []*directory.User) {
 		}
 		sorted = append(sorted, sortedNameOf(user))
 	}
-	o.usersExt.Fill(external)
-	o.usersEmail.Fill(emails)
-	o.sorted.Fill(sorted)
+	o.usersName.Fill(users, func(user *directory.User) uint64 { return tree.Rank(user.UserNameKey) })
+	o.usersExt.Fill(external, func(user *directory.User) uint64 { return tree.Rank(user.ExternalID) })
+	o.usersEmail.Fill(emails, func(row emailRow) uint64 { return tree.Rank(row.email) })
+	o.sorted.Fill(sorted, func(row sortedName) uint64 { return tree.Rank(row.name) })
 	indexes.Wait()
 }
 

@@ -86,8 +86,8 @@ func (r *Records[T]) Fill(records []*T) {
 		ids[i], order[i] = idRow[T]{hashOf(h.ID), record}, orderRow[T]{h.Source, h.Active, h.Number, record}
 		r.counts[h.Source]++
 	}
-	r.ids.Fill(ids)
-	r.order.Fill(order)
+	r.ids.Fill(ids, func(row idRow[T]) uint64 { return row.hash })
+	r.order.Fill(order, func(row orderRow[T]) uint64 { return uint64(row.source)<<32 | uint64(row.number) })
 }
 
 // Delete removes a record.

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"encoding/binary"
 	"iter"
 	"slices"
 	"sync"
@@ -56,18 +57,33 @@ func (t Of[T]) From(pivot T) iter.Seq[T] {
 	}
 }
 
-// Fill adds many items, which it sorts: in a row they go into a tree much faster.
-func (t *Of[T]) Fill(items []T) {
-	nodes := t.own()
-	slices.SortFunc(items, func(a, b T) int {
-		if nodes.Less(a, b) {
+// Fill adds many items, which it sorts: in a row they go into a tree much faster. rank must not descend in the tree's order. It spares most
+// comparisons, which wait for memory.
+func (t *Of[T]) Fill(items []T, rank func(T) uint64) {
+	type ranked struct {
+		rank uint64
+		item T
+	}
+	nodes, all := t.own(), make([]ranked, len(items))
+	for i, item := range items {
+		all[i] = ranked{rank(item), item}
+	}
+	slices.SortFunc(all, func(a, b ranked) int {
+		if a.rank < b.rank || a.rank == b.rank && nodes.Less(a.item, b.item) {
 			return -1
 		}
 		return 0 // or 1: the sort does not ask
 	})
-	for _, item := range items {
-		nodes.Load(item)
+	for _, next := range all {
+		nodes.Load(next.item)
 	}
+}
+
+// Rank is that of a text in byte order: its first eight bytes.
+func Rank(text string) uint64 {
+	var first [8]byte
+	copy(first[:], text)
+	return binary.BigEndian.Uint64(first[:])
 }
 
 // own makes the nodes this tree's own.

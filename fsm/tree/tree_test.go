@@ -31,3 +31,19 @@ func TestFrom(t *testing.T) {
 		}
 	}
 }
+
+// Fill is fast only while it loads in order: each item is then compared with the one before it, and with no other.
+func TestFill_sortsByRank(t *testing.T) {
+	texts := []string{"b", "", "abcdefg", "\xff", "ab", "abcdefgh", "Z", "ü"}
+	compared := 0
+	set := New(func(a, b string) bool { compared++; return a < b })
+	set.Fill(texts, Rank)
+	if compared >= len(texts) {
+		t.Errorf("%d comparisons for %d texts of different ranks", compared, len(texts))
+	}
+	alike := []string{"abcdefgh3", "abcdefgh1", "abcdefgh2"}
+	set.Fill(alike, Rank)
+	if got := slices.Collect(set.All()); !slices.Equal(got, slices.Sorted(slices.Values(append(texts, alike...)))) {
+		t.Errorf("the tree has %q", got)
+	}
+}
