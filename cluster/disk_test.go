@@ -182,7 +182,7 @@ func TestDisk_withoutRoomTheLeaderStays(t *testing.T) {
 	}
 	for _, to := range []string{"", c.Name(followers[0])} {
 		err := c.Node(leader).HandOver(t.Context(), to)
-		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "disk") {
+		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), c.Name(followers[0])+" has a full or stalled disk") {
 			t.Errorf("hand over to %q: %v, want a refusal that names the disk", to, err)
 		}
 	}

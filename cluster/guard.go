@@ -69,11 +69,15 @@ func (g *guard) knock(ctx context.Context) {
 func (g *guard) yield(ctx context.Context) {
 	warned := false
 	for pause.For(ctx, guardPause/4) == nil {
-		var err error
-		if g.node.raft.State() == raft.Leader && g.node.storage.Healthy() != nil {
-			err = g.node.members.handOver(ctx, "")
+		trouble := g.node.storage.Healthy()
+		if trouble == nil || g.node.raft.State() != raft.Leader {
+			warned = false
+			continue
 		}
-		if err != nil && !warned {
+		err := g.node.members.handOver(ctx, "")
+		if err == nil {
+			g.node.logger.Info("handed the leadership over because of the disk", "reason", trouble)
+		} else if !warned {
 			g.node.logger.Warn("hand over because of the disk", "error", err)
 		}
 		warned = err != nil

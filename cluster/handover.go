@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -131,25 +132,24 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 func (m *membership) successor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, successorPatience)
 	defer cancel()
-	answers := make(chan raft.Server, len(candidates))
+	type answer struct {
+		candidate raft.Server
+		obstacle  string
+	}
+	answers := make(chan answer, len(candidates))
 	for _, candidate := range candidates {
-		go func() {
-			if !m.canLead(ctx, candidate) {
-				candidate = raft.Server{}
-			}
-			answers <- candidate
-		}()
+		go func() { answers <- answer{candidate, m.obstacle(ctx, candidate)} }()
 	}
+	var reasons []string
 	for range candidates {
-		if first := <-answers; first.ID != "" {
-			return first, nil
+		next := <-answers
+		if next.obstacle == "" {
+			return next.candidate, nil
 		}
+		reasons = append(reasons, peer.NodeName(next.candidate.ID)+" "+next.obstacle)
 	}
-	if len(candidates) == 1 {
-		return raft.Server{}, unavailable(nil, "%s does not answer, does not keep up or has a full or stalled disk, so it cannot take over",
-			peer.NodeName(candidates[0].ID))
-	}
-	return raft.Server{}, unavailable(nil, "no other voter answers, keeps up and has a disk that takes writes, so none can take over")
+	slices.Sort(reasons)
+	return raft.Server{}, unavailable(nil, "the leadership cannot be handed over: %s", strings.Join(reasons, ", "))
 }
 
 // named matches a member by its node's name or its id.

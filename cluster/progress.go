@@ -68,8 +68,15 @@ func (m *membership) isCurrent(ctx context.Context, server raft.Server) bool {
 	return err == nil && p.follows(m.raft.LastIndex())
 }
 
-// canLead reports whether a member is current and would take writes.
-func (m *membership) canLead(ctx context.Context, server raft.Server) bool {
-	p, err := m.progress(ctx, peer.ParseAddress(server.Address))
-	return err == nil && p.follows(m.raft.LastIndex()) && !p.unwritable
+// obstacle says why a member cannot lead now; empty: it can.
+func (m *membership) obstacle(ctx context.Context, server raft.Server) string {
+	switch p, err := m.progress(ctx, peer.ParseAddress(server.Address)); {
+	case err != nil:
+		return "does not answer"
+	case !p.follows(m.raft.LastIndex()):
+		return "does not keep up"
+	case p.unwritable:
+		return "has a full or stalled disk"
+	}
+	return ""
 }

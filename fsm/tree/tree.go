@@ -40,7 +40,7 @@ const few = 8
 // costs several allocations.
 func (t Of[T]) From(pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		items, n := t.few(pivot)
+		items, n := t.firstFew(pivot)
 		for i := range n {
 			if !yield(items[i]) {
 				return
@@ -114,8 +114,8 @@ type nodes[T any] interface {
 	Less(a, b T) bool
 
 	copy() nodes[T]
-	few(pivot T) (items [few]T, n int) // the first items that are not before pivot
-	after(item T) func() (T, bool)     // gives those after an item that is there, one with each call
+	firstFew(pivot T) (items [few]T, n int) // the first items that are not before pivot
+	after(item T) func() (T, bool)          // gives those after an item that is there, one with each call
 
 	First(pivot T) (T, bool)    // the first item that is not before pivot
 	All() iter.Seq[T]           // everything in order
@@ -164,7 +164,7 @@ func (t *btreeOf[T]) Last(pivot T) (found T, ok bool) {
 	return found, ok
 }
 
-func (t *btreeOf[T]) few(pivot T) (items [few]T, n int) {
+func (t *btreeOf[T]) firstFew(pivot T) (items [few]T, n int) {
 	t.Ascend(pivot, func(item T) bool {
 		items[n] = item
 		n++
