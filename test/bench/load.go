@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -98,6 +99,12 @@ func middle(values []float64) float64 {
 	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 }
 
+// errBusy is the status that asks a client to try again.
+var errBusy = errors.New("status 503")
+
 func statusError(op string, status int, body []byte) error {
+	if status == http.StatusServiceUnavailable {
+		return fmt.Errorf("%s: %w: %.300s", op, errBusy, body)
+	}
 	return fmt.Errorf("%s: status %d: %.300s", op, status, body)
 }

@@ -75,3 +75,22 @@ func TestCompare_judgesRowsThatBothHave(t *testing.T) {
 		t.Errorf("the report is:\n%s", &report)
 	}
 }
+
+func TestOthers_waitWhileTheRegionIsBusy(t *testing.T) {
+	for status, fails := range map[int]bool{http.StatusServiceUnavailable: false, http.StatusInternalServerError: true} {
+		asked, tries := make(chan struct{}), 0
+		request := func() error {
+			if tries++; tries == 1 {
+				close(asked)
+			}
+			if tries <= 3 {
+				return statusError("create", status, nil)
+			}
+			return nil
+		}
+		got := others{request}.during(func() { <-asked })
+		if (got.err != nil) != fails || !fails && got.worst < 3*otherPause {
+			t.Errorf("status %d: waited %s, %v", status, got.worst, got.err)
+		}
+	}
+}

@@ -133,6 +133,16 @@ func (p *product) others(ctx context.Context) (others, error) {
 	return all, nil
 }
 
+// persist goes on after 503 as an identity provider would, so a stall of more than five seconds is a wait and does not end the run.
+func persist(request client) error {
+	const patience = time.Minute
+	for began := time.Now(); ; time.Sleep(otherPause) {
+		if err := request(); !errors.Is(err, errBusy) || time.Since(began) > patience {
+			return err
+		}
+	}
+}
+
 // during lets them work while something is done. Requests that began meanwhile are waited for.
 func (o others) during(work func()) wait {
 	var done atomic.Bool
@@ -142,7 +152,7 @@ func (o others) during(work func()) wait {
 		running.Go(func() {
 			for !done.Load() && waits[i].err == nil {
 				began := time.Now()
-				waits[i].err = request()
+				waits[i].err = persist(request)
 				waits[i].worst = max(waits[i].worst, time.Since(began))
 				time.Sleep(otherPause)
 			}
