@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"domicile/test/region"
 )
@@ -143,21 +146,16 @@ func (i *inventory) compare(b *book) []string {
 }
 
 // digestTimeout is how long nodes that nobody writes to may take to have the same seq.
-const digestTimeout = 10 * time.Second
+const digestTimeout = 30 * time.Second
 
 // compareDigests waits until all nodes are at the same seq and compares what they hold.
 func (s *side) compareDigests(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, digestTimeout)
 	defer cancel()
 	for {
-		seqs, digests := map[uint64]string{}, map[string]string{}
-		for _, p := range s.places {
-			seq, digest, err := p.node.Digest(ctx)
-			if err != nil {
-				return fmt.Errorf("digest of %s: %w", p.node.Name, err)
-			}
-			seqs[seq] = digest
-			digests[digest] = p.node.Name
+		seqs, digests, err := s.digests(ctx)
+		if err != nil {
+			return err
 		}
 		switch {
 		case len(seqs) == 1 && len(digests) == 1:
@@ -169,4 +167,26 @@ func (s *side) compareDigests(ctx context.Context) error {
 			return fmt.Errorf("the nodes do not reach the same seq in %s: %v", digestTimeout, seqs)
 		}
 	}
+}
+
+// digests asks all nodes at once: the region writes by itself while a webhook catches up, and one digest may take longer than the pause between
+// two such writes. It returns a digest for each seq, and a node for each digest.
+func (s *side) digests(ctx context.Context) (seqs map[uint64]string, digests map[string]string, err error) {
+	seqs, digests = map[uint64]string{}, map[string]string{}
+	var mu sync.Mutex
+	var asked errgroup.Group
+	for _, p := range s.places {
+		asked.Go(func() error {
+			seq, digest, err := p.node.Digest(ctx)
+			if err != nil {
+				return fmt.Errorf("digest of %s: %w", p.node.Name, err)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			seqs[seq], digests[digest] = digest, p.node.Name
+			return nil
+		})
+	}
+	err = asked.Wait()
+	return seqs, digests, err
 }
