@@ -58,6 +58,8 @@ type Config struct {
 	Describe func(from int) ([]byte, error)
 	// Dial opens a TCP connection to a peer's IP address and port; default egress.Dial. Tests put faults in between.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Bind opens the peer port; default a TCP listener. The simulation replaces it with one in memory.
+	Bind func(ctx context.Context, address string) (net.Listener, error)
 	// Resolve looks the IP addresses of a peer's host name up; default the system's resolver.
 	Resolve func(ctx context.Context, host string) ([]string, error)
 }
@@ -130,6 +132,11 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Dial == nil {
 		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return egress.Dial(ctx, egress.ToPeer, "tcp", address)
+		}
+	}
+	if c.Bind == nil {
+		c.Bind = func(ctx context.Context, address string) (net.Listener, error) {
+			return new(net.ListenConfig).Listen(ctx, "tcp", address)
 		}
 	}
 	if c.Resolve == nil {

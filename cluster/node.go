@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -124,7 +123,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if err != nil {
 		return err
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", config.Listen)
+	listener, err := config.Bind(ctx, config.Listen)
 	if err != nil {
 		return fmt.Errorf("listen for peers: %w", err)
 	}

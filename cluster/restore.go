@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"slices"
 	"time"
@@ -103,7 +102,7 @@ func (c Config) checkFounder(ctx context.Context) error {
 // checkSeedsLost asks the seeds whether any of them still holds the region's data. Those that do not answer are taken for
 // lost.
 func (c Config) checkSeedsLost(ctx context.Context) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", c.Listen)
+	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
 		return fmt.Errorf("take the peer address, which this node must not be using now: %w", err)
 	}
