@@ -48,8 +48,9 @@ var importTable = map[string][]string{
 	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/remember", "fsm/tree", "fsm/wire"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
 
-	"cluster":         {"cluster/peer", "cluster/storage", "fsm", "fsm/command", "fsm/state", "fsm/wire", "fsm/directory", "internal/..."},
+	"cluster":         {"cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state", "fsm/wire", "fsm/directory", "internal/..."},
 	"cluster/peer":    {"fsm/command", "fsm/wire", "internal/seal"},
+	"cluster/raftfix": {},
 	"cluster/storage": {"fsm", "fsm/state", "internal/seal"},
 
 	"scim":          append([]string{"scim/..."}, serviceImports...),

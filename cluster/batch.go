@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
 
+	"domicile/cluster/raftfix"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -49,24 +50,20 @@ type answerer interface {
 // batcher turns commands into raft entries: it closes an entry at its bounds, or at once when nothing is under way, so
 // that a lone write never waits for company and many writes share flushes.
 type batcher struct {
-	raft     *raft.Raft
-	identity seal.Identity
-	limits   Limits
-	now      func() time.Time
-	stamped  func() directory.Time // newest stamp in the state
-	refuse   func() error          // why this node takes no writes, or nil
-	leads    func() bool
-	stuck    func(since time.Duration)
-	stuckMax time.Duration
-	logger   *slog.Logger
-	metrics  *metrics
+	raft      *raft.Raft
+	identity  seal.Identity
+	limits    Limits
+	now       func() time.Time
+	stamped   func() directory.Time // newest stamp in the state
+	refuse    func() error          // why this node takes no writes, or nil
+	transfers *raftfix.TransferWatch
+	logger    *slog.Logger
+	metrics   *metrics
 
-	wake         chan struct{} // of capacity 1
-	underWay     atomic.Int64  // entries
-	open         atomic.Int64  // commands taken on and not answered
-	last         atomic.Int64  // newest stamp given
-	transferTerm atomic.Uint64 // the term that transfer was seen in
-	transfer     atomic.Int64  // since when (Unix nanoseconds) raft says that a transfer is in progress; 0: it does not
+	wake     chan struct{} // of capacity 1
+	underWay atomic.Int64  // entries
+	open     atomic.Int64  // commands taken on and not answered
+	last     atomic.Int64  // newest stamp given
 
 	mu     sync.Mutex
 	queue  []*proposal // guarded by mu
@@ -208,7 +205,7 @@ func (b *batcher) time() directory.Time {
 // settle answers the commands of one entry.
 func (b *batcher) settle(ctx context.Context, batch []*proposal, future raft.ApplyFuture) {
 	err := await(ctx, future)
-	b.watchTransfer(err, b.raft.CurrentTerm())
+	b.transfers.Observe(err, b.raft.CurrentTerm())
 	if err != nil {
 		b.failed(batch, err)
 		return
@@ -244,26 +241,6 @@ func (b *batcher) reply(p *proposal, result command.Result, err error) {
 	}
 	p.answer.answer(result, err)
 	b.open.Add(-1)
-}
-
-// watchTransfer notices a transfer of leadership that never ends: raft can forget to clear its mark when a transfer is
-// interrupted by a step-down, and would then refuse every write when it leads again (raft issue 696). What was seen in an
-// earlier term is over.
-func (b *batcher) watchTransfer(err error, term uint64) {
-	if !errors.Is(err, raft.ErrLeadershipTransferInProgress) || !b.leads() {
-		b.transfer.Store(0)
-		return
-	}
-	now := time.Now().UnixNano()
-	if b.transferTerm.Swap(term) != term {
-		b.transfer.Store(0)
-	}
-	if b.transfer.CompareAndSwap(0, now) {
-		return
-	}
-	if since := time.Duration(now - b.transfer.Load()); since > b.stuckMax {
-		b.stuck(since)
-	}
 }
 
 // abandon answers what is still in the queue when the node stops.

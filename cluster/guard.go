@@ -8,14 +8,16 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/cluster/raftfix"
 	"domicile/internal/pause"
 )
 
 const (
 	guardPause = time.Second // between two looks
-	// livelockRestores is how many snapshots in a row, without an entry applied between them, mean that a follower is
-	// caught installing the same one for ever (raft issue 697). The repair is made by storage.Open at the next start.
-	livelockRestores = 3
+	// maxWriteRejection is how long a leadership transfer may block writes. raft may wait that long for a follower.
+	maxWriteRejection = transportTimeout + 2*time.Second
+	// maxBarrierRejection is shorter: a transfer that blocks the first entry of a term began in an earlier one.
+	maxBarrierRejection = 3 * time.Second
 )
 
 // guard watches for the faults of the raft library that nothing in it notices, and takes snapshots by size and age.
@@ -36,6 +38,11 @@ func (g *guard) run(ctx context.Context, work *sync.WaitGroup) {
 	work.Go(func() { g.yield(ctx) })
 	work.Go(func() { g.watchRestores(ctx) })
 	work.Go(func() { g.snapshot(ctx) })
+	work.Go(func() {
+		if err := raftfix.BackOffElections(ctx, g.node.raft); err != nil {
+			g.node.logger.Error("elections may fail on slow disks", "error", err)
+		}
+	})
 }
 
 // silence is for how long raft's main loop has not answered.
@@ -86,9 +93,9 @@ func (g *guard) yield(ctx context.Context) {
 
 // watchRestores notices a follower that installs one snapshot after the other and never applies an entry.
 func (g *guard) watchRestores(ctx context.Context) {
-	loop := restoreLoop{restores: g.node.fsm.Restores(), index: g.node.fsm.Index()}
+	loop := raftfix.RestoreLoop{Restores: g.node.fsm.Restores(), Index: g.node.fsm.Index()}
 	for ctx.Err() == nil {
-		if loop.caught(g.node.fsm.Restores(), g.node.fsm.Index()) && g.node.raft.State() == raft.Follower {
+		if loop.Detect(g.node.fsm.Restores(), g.node.fsm.Index()) && g.node.raft.State() == raft.Follower {
 			g.node.stall("the same snapshot is installed over and over; the next start repairs the log")
 			return
 		}
@@ -96,15 +103,11 @@ func (g *guard) watchRestores(ctx context.Context) {
 	}
 }
 
-// restoreLoop counts restores since an entry was last applied.
-type restoreLoop struct{ restores, index uint64 }
-
-func (l *restoreLoop) caught(restores, index uint64) bool {
-	if index != l.index {
-		l.restores, l.index = restores, index
-		return false
-	}
-	return restores >= l.restores+livelockRestores
+// watchTransfers returns a watch that ends the process if a leadership transfer blocks the log for longer than limit.
+func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
+	return &raftfix.TransferWatch{Limit: limit, OnStuck: func(elapsed time.Duration) {
+		n.stall("a transfer of leadership never ended", "since", elapsed)
+	}}
 }
 
 // snapshot takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. raft itself only

@@ -11,71 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
 )
-
-func TestRestoreLoop(t *testing.T) {
-	tests := []struct {
-		name  string
-		steps [][2]uint64 // restores, index
-		want  bool
-	}{
-		{"at rest", [][2]uint64{{1, 5}, {1, 5}, {1, 5}}, false},
-		{"one install", [][2]uint64{{1, 5}, {2, 5}, {2, 9}}, false},
-		{"installs with entries between", [][2]uint64{{1, 5}, {3, 6}, {5, 7}, {7, 8}}, false},
-		{"the same snapshot again and again", [][2]uint64{{1, 5}, {2, 5}, {3, 5}, {4, 5}}, true},
-		{"thousands a second", [][2]uint64{{1, 5}, {9000, 5}}, true},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			loop := restoreLoop{restores: 1, index: 5}
-			caught := false
-			for _, step := range test.steps {
-				caught = loop.caught(step[0], step[1])
-			}
-			if caught != test.want {
-				t.Errorf("caught is %v, want %v", caught, test.want)
-			}
-		})
-	}
-}
-
-// raft issue 696: a leader that refuses every write because of a transfer that ended long ago.
-func TestBatcher_stuckTransfer(t *testing.T) {
-	leads := true
-	var stuck time.Duration
-	b := &batcher{leads: func() bool { return leads }, stuckMax: 10 * time.Millisecond, stuck: func(since time.Duration) { stuck = since }}
-	b.watchTransfer(raft.ErrLeadershipTransferInProgress, 2)
-	b.transfer.Store(time.Now().Add(-time.Second).UnixNano())
-	b.watchTransfer(nil, 2) // a write went through: it was an ordinary transfer
-	b.watchTransfer(raft.ErrLeadershipTransferInProgress, 2)
-	if stuck != 0 {
-		t.Fatalf("alarm after %s, although a write had gone through", stuck)
-	}
-	b.transfer.Store(time.Now().Add(-time.Second).UnixNano())
-	leads = false
-	b.watchTransfer(raft.ErrLeadershipTransferInProgress, 2)
-	if stuck != 0 {
-		t.Fatal("alarm on a node that does not lead")
-	}
-	leads = true
-	b.watchTransfer(raft.ErrLeadershipTransferInProgress, 2)
-	b.transfer.Store(time.Now().Add(-time.Second).UnixNano())
-	b.watchTransfer(raft.ErrLeadershipTransferInProgress, 4)
-	if stuck != 0 {
-		t.Fatal("alarm for a transfer of an earlier term")
-	}
-	b.transfer.Store(time.Now().Add(-time.Second).UnixNano())
-	b.watchTransfer(raft.ErrLeadershipTransferInProgress, 4)
-	if stuck < time.Second {
-		t.Error("no alarm for a transfer that never ends")
-	}
-}
 
 func TestBatcher_entriesStayWithinBounds(t *testing.T) {
 	b := &batcher{limits: Limits{QueueCommands: 1000, QueueBytes: 8 << 20}, refuse: func() error { return nil }, wake: make(chan struct{}, 1), metrics: newMetrics(&Node{})}

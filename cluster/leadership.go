@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/peer"
+	"domicile/cluster/raftfix"
 )
 
 // leader is who leads, as far as this node knows. changed is closed when that is no longer so.
@@ -59,6 +60,8 @@ type leadership struct {
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
+	// transfers observes the barrier. Without a barrier no read is confirmed, so no request gets as far as a write.
+	transfers *raftfix.TransferWatch
 
 	// established is the term in which this node leads and has committed and applied an entry of its own; 0 when it does
 	// not. It may be cleared late: term compares it with raft's own term. Written under mu.
@@ -142,6 +145,7 @@ func (l *leadership) establish(ctx context.Context) {
 	for ctx.Err() == nil {
 		term, last := l.raft.CurrentTerm(), l.raft.LastIndex()
 		err := await(ctx, l.raft.Barrier(0))
+		l.transfers.Observe(err, term)
 		if err == nil && l.raft.State() == raft.Leader && l.raft.CurrentTerm() == term {
 			l.settled.Store(last)
 			l.setEstablished(ctx, term)

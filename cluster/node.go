@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/peer"
+	"domicile/cluster/raftfix"
 	"domicile/cluster/storage"
 	"domicile/fsm"
 	"domicile/fsm/command"
@@ -52,6 +53,8 @@ type Node struct {
 	guard      *guard
 	confirmed  confirmations
 	applied    applied
+
+	intercept func(raftfix.Network) raftfix.Network // set by tests, to delay single requests
 
 	proposals   gate
 	installing  installing
@@ -146,6 +149,9 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if err != nil {
 		return err
 	}
+	if err := raftfix.UndoTornBootstrap(n.storage.Logs, n.storage.Stable, n.storage.Snapshots); err != nil {
+		return err
+	}
 	joining, err := markJoining(n.storage)
 	if err != nil {
 		return err
@@ -166,13 +172,15 @@ func (n *Node) memory() weighedFSM {
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
 	memory := toldFSM{weighedFSM: n.memory(), hush: n.transport.hush, starts: n.transport.starts}
-	logs := aheadLog{LogStore: toldLog{LogStore: n.storage.Logs, hush: n.transport.hush}, starts: n.transport.starts}
+	guarded := raftfix.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
+	logs := aheadLog{LogStore: toldLog{LogStore: guarded, hush: n.transport.hush}, starts: n.transport.starts}
 	snapshots := receivingSnapshots{SnapshotStore: n.storage.Snapshots, installing: &n.installing}
 	var err error
-	n.raft, err = raft.NewRaft(n.raftConfig(), memory, logs, n.storage.Stable, snapshots, n.transport)
+	n.raft, err = raft.NewRaft(n.raftConfig(), memory, logs, raftfix.OrderVotes(n.storage.Stable), snapshots, n.transport)
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
+	n.transport.Attach(n.raft)
 	return nil
 }
 
@@ -200,17 +208,13 @@ func (n *Node) assemble(joining bool) {
 	timing := n.config.Timing
 	n.callers = peer.NewCallers(n.link)
 	n.leadership = newLeadership(n.self, n.logger, n.metrics)
-	n.leadership.raft = n.raft
+	n.leadership.raft, n.leadership.transfers = n.raft, n.watchTransfers(maxBarrierRejection)
 	n.batcher = &batcher{
 		raft: n.raft, identity: n.identity, limits: n.config.Limits, now: n.config.Now,
-		stamped: func() directory.Time { return n.fsm.View().At() },
-		refuse:  n.refuseWrites,
-		leads:   func() bool { return n.raft.State() == raft.Leader },
-		stuck: func(since time.Duration) {
-			n.stall("a transfer of leadership never ended", "since", since)
-		},
-		stuckMax: transportPatience + 2*time.Second, // raft itself may be that long about a transfer
-		logger:   n.logger, metrics: n.metrics,
+		stamped:   func() directory.Time { return n.fsm.View().At() },
+		refuse:    n.refuseWrites,
+		transfers: n.watchTransfers(maxWriteRejection),
+		logger:    n.logger, metrics: n.metrics,
 		wake: make(chan struct{}, 1),
 	}
 	n.reads = &reads{

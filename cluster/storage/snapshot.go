@@ -34,6 +34,8 @@ type sealedSnapshots struct {
 	tally   *logTally
 	metrics *metrics
 	logger  *slog.Logger
+
+	syncDirectory func(dir string) error // replaced by tests
 }
 
 // openSnapshots opens the store under the data directory and removes what interrupted writing left.
@@ -62,6 +64,8 @@ func openSnapshots(config Config, tally *logTally, metrics *metrics) (*sealedSna
 		tally:   tally,
 		metrics: metrics,
 		logger:  logger,
+
+		syncDirectory: syncDirectory,
 	}, nil
 }
 
@@ -274,6 +278,10 @@ func (k *sealedSink) finish() error {
 	}
 	if size, ok := plainSize(k.sealed); !ok || size != k.plain {
 		err := fmt.Errorf("%d bytes were sealed into %d, which should hold %d", k.plain, k.sealed, size)
+		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
+	}
+	// raft syncs the two files and the parent directory, but not the directory that holds their names (raft issue 744).
+	if err := k.store.syncDirectory(filepath.Dir(k.file.Name())); err != nil {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
 	if err := k.inner.Close(); err != nil {

@@ -332,3 +332,26 @@ func TestSnapshotWriteFails(t *testing.T) {
 type failingSink struct{ raft.SnapshotSink }
 
 func (failingSink) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
+
+// A file system may lose the names in a directory that was not synced, and the log is compacted once the snapshot exists.
+func TestSnapshot_isDiscardedIfItsDirectoryCannotBeSynced(t *testing.T) {
+	s := newWorkbench(t).open(t)
+	defer closeStorage(t, s)
+	var synced []os.DirEntry
+	s.Snapshots.(*sealedSnapshots).syncDirectory = func(dir string) error {
+		synced, _ = os.ReadDir(dir)
+		return errors.New("sync failed")
+	}
+	_, transport := raft.NewInmemTransport("")
+	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, 7, 2, raft.Configuration{}, 1, transport)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrorSaying(t, sink.Close(), "sync failed")
+	if len(synced) != 2 || synced[0].Name() != "meta.json" || synced[1].Name() != stateFile {
+		t.Errorf("synced a directory with %v, want the snapshot's two files", synced)
+	}
+	if metas, err := s.Snapshots.List(); err != nil || len(metas) != 0 {
+		t.Errorf("snapshots: %v, %v; want none", metas, err)
+	}
+}

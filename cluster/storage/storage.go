@@ -130,14 +130,7 @@ func Open(config Config) (*Storage, error) {
 	}
 	s.watchdog = startWatchdog(config, s.metrics)
 	s.survey = startSurvey(config, s.bolt, s.metrics)
-	watched := &watchedStore{
-		logs:     newSealedLog(s.bolt, config.Keyring, config.Identity, s.tally, s.metrics),
-		stable:   s.bolt,
-		watchdog: s.watchdog,
-		faults:   config.Settings.Faults,
-
-		onFailure: config.OnFailure,
-	}
+	watched := newWatchedStore(newSealedLog(s.bolt, config.Keyring, config.Identity, s.tally, s.metrics), s.bolt, s.watchdog, config)
 	s.Stable = watched
 	s.Logs, err = raft.NewLogCache(cachedEntries, watched)
 	if err != nil {

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"io/fs"
-	"sync"
 	"syscall"
 
 	"github.com/hashicorp/raft"
@@ -17,8 +16,17 @@ type watchedStore struct {
 	faults    Faults
 	onFailure func(op string, err error)
 
-	writing sync.Mutex // held while the disk is written, and then while the node ends because of it
-	cut     bool       // the log's last change was a deletion; guarded by writing
+	// writing is full while the disk is written, and then while the node ends because of it. It is not a mutex, because a
+	// goroutine that waits for a mutex stops the fake clock of the simulation.
+	writing chan struct{}
+	cut     bool // the log's last change was a deletion; guarded by writing
+}
+
+func newWatchedStore(logs raft.LogStore, stable raft.StableStore, watchdog *watchdog, config Config) *watchedStore {
+	return &watchedStore{
+		logs: logs, stable: stable, watchdog: watchdog, faults: config.Settings.Faults, onFailure: config.OnFailure,
+		writing: make(chan struct{}, 1),
+	}
 }
 
 // timed runs one call under the watchdog.
@@ -36,8 +44,8 @@ func (s *watchedStore) timed(op string, call func() error) error {
 // and would store different entries at the same place. So raft never sees such an error: the node exits first, and nothing else
 // is written meanwhile.
 func (s *watchedStore) write(op string, call func() error) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writing <- struct{}{}
+	defer func() { <-s.writing }()
 	err := s.timed(op, call)
 	if err != nil && !s.harmless(op, err) {
 		s.onFailure(op, err)

@@ -1,4 +1,4 @@
-package cluster
+package raftfix
 
 import (
 	"testing"
@@ -16,7 +16,7 @@ func TestTransport_commitsOnlyWhatItCovers(t *testing.T) {
 		for index := test.prev + 1; index <= test.last; index++ {
 			args.Entries = append(args.Entries, &raft.Log{Index: index})
 		}
-		if boundCommit(args); args.LeaderCommitIndex != test.want {
+		if BoundCommit(args); args.LeaderCommitIndex != test.want {
 			t.Errorf("%+v commits %d", test, args.LeaderCommitIndex)
 		}
 	}

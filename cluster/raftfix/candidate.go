@@ -1,0 +1,32 @@
+package raftfix
+
+import "github.com/hashicorp/raft"
+
+// admitCandidate lets raft consider a candidate that has no vote in this node's configuration (possibly raft issue 472).
+//
+// raft rejects such a candidate. But this node may have been down when the candidate got its vote, and it can only learn of
+// that from a leader, so a live majority would never elect one. The Raft thesis (section 4.1) has servers process vote
+// requests without consulting their configuration. raft uses the header's ID for nothing but that check and records the vote
+// by address, so the ID is replaced with that of a known voter. Terms and logs are compared as usual.
+func (t *Transport) admitCandidate(rpc raft.RPC) {
+	var header *raft.RPCHeader
+	switch args := rpc.Command.(type) {
+	case *raft.RequestPreVoteRequest:
+		header = &args.RPCHeader
+	case *raft.RequestVoteRequest:
+		// A late TimeoutNow makes even a node without a vote a candidate (raft issue 727), so those keep the check.
+		if !args.LeadershipTransfer {
+			header = &args.RPCHeader
+		}
+	}
+	r := t.raft.Load()
+	if header == nil || r == nil {
+		return
+	}
+	for _, server := range r.GetConfiguration().Configuration().Servers {
+		if server.Suffrage == raft.Voter {
+			header.ID = []byte(server.ID)
+			return
+		}
+	}
+}

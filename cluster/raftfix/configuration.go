@@ -1,0 +1,32 @@
+package raftfix
+
+import (
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// GuardConfigurations returns a store that calls onLost when the write of a configuration entry fails (raft issue 726).
+// onLost must stop the node.
+//
+// A leader adopts a new configuration even if it could not store it, and would count votes by a configuration that no log has.
+func GuardConfigurations(store raft.LogStore, onLost func(error)) raft.LogStore {
+	return guardedLog{LogStore: store, onLost: onLost}
+}
+
+type guardedLog struct {
+	raft.LogStore
+	onLost func(error)
+}
+
+// StoreLog implements raft.LogStore.
+func (l guardedLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
+
+// StoreLogs implements raft.LogStore.
+func (l guardedLog) StoreLogs(logs []*raft.Log) error {
+	err := l.LogStore.StoreLogs(logs)
+	if err != nil && slices.ContainsFunc(logs, func(log *raft.Log) bool { return log.Type == raft.LogConfiguration }) {
+		l.onLost(err)
+	}
+	return err
+}

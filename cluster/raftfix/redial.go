@@ -1,0 +1,47 @@
+package raftfix
+
+import (
+	"errors"
+	"io"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	// MaxPool is the number of idle connections that the network may keep to each peer.
+	MaxPool = 3
+	// redialWindow limits the retries to errors that came at once.
+	redialWindow = 100 * time.Millisecond
+)
+
+// RequestVote implements raft.Transport.
+func (t *Transport) RequestVote(
+	id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
+) error {
+	return redial(func() error { return t.Network.RequestVote(id, to, args, resp) })
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t *Transport) RequestPreVote(
+	id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
+) error {
+	return redial(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
+}
+
+// redial repeats a request that failed on a pooled connection to a process that has ended. There is no upstream issue.
+//
+// raft requests each vote once, so a lost request costs an election timeout. Each attempt removes one connection from the pool.
+func redial(request func() error) error {
+	began := time.Now()
+	err := request()
+	for try := 0; try < MaxPool && isBroken(err) && time.Since(began) < redialWindow; try++ {
+		err = request()
+	}
+	return err
+}
+
+func isBroken(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}

@@ -1,0 +1,95 @@
+package raftfix
+
+import (
+	"io"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+)
+
+// Network is the part of raft.NetworkTransport that raft uses.
+type Network interface {
+	raft.Transport
+	raft.WithPreVote
+	raft.WithClose
+}
+
+// Transport applies the workarounds to the requests that a node sends and receives.
+type Transport struct {
+	Network
+
+	raft      atomic.Pointer[raft.Raft] // nil until Attach
+	requests  chan raft.RPC             // read by raft's main loop
+	closed    chan struct{}
+	closeOnce sync.Once
+}
+
+// NewTransport wraps a network. The caller must call Attach after raft.NewRaft, and Close at the end.
+func NewTransport(network Network) *Transport {
+	// The buffer holds a heartbeat while the main loop is busy, see handleHeartbeat.
+	t := &Transport{Network: network, requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
+	go t.receive()
+	return t
+}
+
+// Attach connects the transport to the raft instance that uses it.
+func (t *Transport) Attach(r *raft.Raft) { t.raft.Store(r) }
+
+// currentTerm returns raft's term. Before Attach it returns 0, which no request has.
+func (t *Transport) currentTerm() uint64 {
+	if r := t.raft.Load(); r != nil {
+		return r.CurrentTerm()
+	}
+	return 0
+}
+
+// Consumer implements raft.Transport.
+func (t *Transport) Consumer() <-chan raft.RPC { return t.requests }
+
+// receive passes incoming requests to raft's main loop until the transport is closed.
+func (t *Transport) receive() {
+	incoming := t.Network.Consumer()
+	for {
+		select {
+		case rpc := <-incoming:
+			t.admitCandidate(rpc)
+			t.deliver(rpc)
+		case <-t.closed:
+			return
+		}
+	}
+}
+
+func (t *Transport) deliver(rpc raft.RPC) {
+	select {
+	case t.requests <- rpc:
+	case <-t.closed:
+	}
+}
+
+// AppendEntries implements raft.Transport.
+func (t *Transport) AppendEntries(
+	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
+	if err := t.checkTerm(args.Term); err != nil {
+		return err
+	}
+	return t.Network.AppendEntries(id, to, args, resp)
+}
+
+// InstallSnapshot implements raft.Transport.
+func (t *Transport) InstallSnapshot(
+	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+) error {
+	if err := t.checkTerm(args.Term); err != nil {
+		return err
+	}
+	return t.Network.InstallSnapshot(id, to, args, resp, data)
+}
+
+// Close implements raft.WithClose. It may be called more than once.
+func (t *Transport) Close() error {
+	t.closeOnce.Do(func() { close(t.closed) })
+	return t.Network.Close()
+}

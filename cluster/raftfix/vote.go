@@ -1,0 +1,39 @@
+package raftfix
+
+import "github.com/hashicorp/raft"
+
+// These are raft's keys in the stable store.
+const (
+	keyCurrentTerm   = "CurrentTerm"
+	keyVoteTerm      = "LastVoteTerm"
+	keyVoteCandidate = "LastVoteCand"
+)
+
+// OrderVotes returns a store that writes the candidate of a vote before its term (raft issues 746 and 661).
+//
+// raft writes the term first. A crash between the two writes leaves a vote in the new term for the previous candidate, which
+// raft then confirms without comparing logs. In the reverse order, a crash leaves a vote in a term that is over.
+func OrderVotes(store raft.StableStore) raft.StableStore { return &orderedVotes{StableStore: store} }
+
+// orderedVotes needs no lock: only raft's main loop writes votes, and it always writes both parts.
+type orderedVotes struct {
+	raft.StableStore
+	pendingTerm uint64
+}
+
+// SetUint64 implements raft.StableStore.
+func (s *orderedVotes) SetUint64(key []byte, value uint64) error {
+	if string(key) == keyVoteTerm {
+		s.pendingTerm = value
+		return nil
+	}
+	return s.StableStore.SetUint64(key, value)
+}
+
+// Set implements raft.StableStore.
+func (s *orderedVotes) Set(key, value []byte) error {
+	if err := s.StableStore.Set(key, value); err != nil || string(key) != keyVoteCandidate {
+		return err
+	}
+	return s.StableStore.SetUint64([]byte(keyVoteTerm), s.pendingTerm)
+}
