@@ -66,8 +66,9 @@ test: browser strace promtool postgresql build lint ## all tests: units, rules o
 .PHONY: race
 race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a member's entry without its lock while the member's address changes (updateLastAppended); make test runs that test.
+# The random simulation would take minutes here; its scripted tests run.
 race: ## the concurrent packages under the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^TestSurroundings05_nodesMove$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/move ./console/recovery ./console/webhook ./httpapi/limit
+	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/move ./console/recovery ./console/webhook ./httpapi/limit
 	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
@@ -126,7 +127,14 @@ attacks: browser ## the table of known attacks and of the OpenID Foundation's mo
 .PHONY: chaos
 chaos: build strace postgresql ## two regions under load while leaders are killed, paused, partitioned, their disks fail and fill
 	$(GO) run ./test/chaos -binary $(BIN) $(ARGS)
-	$(if $(ARGS),,$(MAKE) --no-print-directory chart)
+	$(if $(ARGS),,$(MAKE) --no-print-directory message-order chart)
+
+.PHONY: message-order
+# Each process runs 100 seeds, because raft leaves goroutines behind that keep their node in memory.
+message-order: ## the cluster under random message order, on a fake clock, for SEEDS seeds (default 2000, about 25 minutes)
+	$(GO) test -c -o bin/cluster.test ./cluster
+	@seq 1 100 $(or $(SEEDS),2000) | GOMAXPROCS=2 xargs -P "$$(nproc)" -I FIRST sh -c \
+	  'bin/cluster.test -test.run TestSimulation_randomFaults -first-seed FIRST -seeds 100 && echo "100 seeds from FIRST passed"'
 
 # What the targets helm and kubernetes install comes after what the machine has.
 chart chart-check helm kubernetes: export PATH := $(PATH):$(CURDIR)/bin/helm/bin:$(CURDIR)/bin/kubernetes/bin

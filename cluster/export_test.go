@@ -6,9 +6,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/raftfix"
 	"domicile/cluster/storage"
 	"domicile/fsm"
+	"domicile/fsm/command"
 	"domicile/fsm/state"
+	"domicile/internal/seal"
 )
 
 // FaultyDisk is a disk that is full, or whose writes to the log hang or fail, while it is told so.
@@ -94,4 +99,33 @@ func (n *Node) HandOverBlindly(to string) error {
 		}
 	}
 	return errNotLeader
+}
+
+// StartSimulated is Start with a disk and raft requests that the test controls.
+func StartSimulated(config Config, settings storage.Settings, intercept func(raftfix.Network) raftfix.Network) (*Node, error) {
+	n, err := New(config)
+	if err != nil {
+		return nil, err
+	}
+	n.intercept = intercept
+	return n, n.start(context.Background(), settings)
+}
+
+func (n *Node) Raft() *raft.Raft              { return n.raft }
+func (n *Node) RaftTransport() raft.Transport { return n.transport }
+func (n *Node) Storage() *storage.Storage     { return n.storage }
+func (n *Node) FSM() *fsm.FSM                 { return n.fsm }
+
+// Fence closes the node's connections, as the end of its process would.
+func (n *Node) Fence() { n.link.Fence() }
+
+// Campaign starts an election, as the crash watch does.
+func (n *Node) Campaign() { n.watch.stand() }
+
+// ReceiveForwarded handles a write from a node that takes this one for the leader.
+func (n *Node) ReceiveForwarded(c command.Command) error {
+	r := &request{command: c, lifetime: requestLifetime, stamped: true}
+	r.command.RequestID = command.RequestID(seal.NewRequestID())
+	n.stamp(r)
+	return n.admit(&proposal{command: r.encoded, deadline: time.Now().Add(time.Second), answer: make(localAnswer, 1)}, true)
 }

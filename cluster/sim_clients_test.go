@@ -1,0 +1,111 @@
+package cluster_test
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"domicile/cluster/clustertest"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// clients records what the region has told its callers.
+type clients struct {
+	requests sync.WaitGroup
+
+	mu           sync.Mutex
+	created      int
+	acknowledged []directory.OrganizationID
+	seen         uint64 // the highest seq in any response
+}
+
+func (c *clients) next() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.created++
+	return c.created
+}
+
+func (c *clients) record(seq uint64, acknowledged ...directory.OrganizationID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.seen = max(c.seen, seq)
+	c.acknowledged = append(c.acknowledged, acknowledged...)
+}
+
+func (c *clients) history() (seen uint64, acknowledged []directory.OrganizationID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.seen, slices.Clip(c.acknowledged)
+}
+
+// write creates an organization through a machine, and reports whether that was acknowledged.
+func (w *world) write(m *machine) bool {
+	n := m.node()
+	if n == nil {
+		return false
+	}
+	create := clustertest.CreateOrganization(w.clients.next())
+	result, err := n.Propose(context.Background(), create)
+	if err == nil {
+		w.clients.record(result.Seq, create.Organization)
+	} else if directory.KindOf(err) == directory.KindConflict {
+		w.violate("%s was applied twice", create.Organization)
+	}
+	return err == nil
+}
+
+// read takes a confirmed view on a machine, checks it against all earlier responses, and reports whether it got one.
+func (w *world) read(m *machine) bool {
+	n := m.node()
+	if n == nil {
+		return false
+	}
+	seen, acknowledged := w.clients.history()
+	view, err := n.View(context.Background(), state.Confirmed())
+	if err != nil {
+		return false
+	}
+	w.clients.record(view.Seq())
+	if view.Seq() < seen {
+		w.violate("%s reads seq %d after a client saw %d", m.name, view.Seq(), seen)
+	}
+	for _, id := range acknowledged {
+		if _, ok := view.Organization(id); !ok {
+			w.violate("the acknowledged write of %s is missing on %s", id, m.name)
+		}
+	}
+	return true
+}
+
+// mustServe waits until each of the machines has served a write and a read.
+func (w *world) mustServe(limit time.Duration, machines ...*machine) {
+	w.t.Helper()
+	waiting := slices.Clone(machines)
+	w.await("the nodes serve writes and reads", limit, func() bool {
+		for len(waiting) > 0 && w.write(waiting[0]) && w.read(waiting[0]) {
+			waiting = waiting[1:]
+		}
+		return len(waiting) == 0
+	})
+}
+
+// mustAgree waits until all nodes have every acknowledged write, and the same state.
+func (w *world) mustAgree() {
+	w.t.Helper()
+	w.await("all nodes have the same state", time.Minute, func() bool {
+		digests := map[string]bool{}
+		for _, m := range w.all() {
+			n, p := m.node(), m.process.Load()
+			if n == nil || !w.read(m) {
+				return false
+			}
+			w.checkNode(p)
+			_, digest := n.Digest()
+			digests[digest] = true
+		}
+		return len(digests) == 1
+	})
+}

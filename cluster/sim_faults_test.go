@@ -1,0 +1,180 @@
+package cluster_test
+
+import (
+	"errors"
+	"io"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/peer"
+	"domicile/cluster/raftfix"
+	"domicile/cluster/storage"
+)
+
+// A fault affects the network, raft's requests or the disks while it is active.
+type fault struct {
+	// latency returns an extra delay for data between two addresses.
+	latency func(from, to string) time.Duration
+	// request sends a request of raft, or does not. It may block.
+	request func(m message, send func() error) error
+	// write makes a write to a disk, or does not. It may block.
+	write func(p *process, op string, write func() error) error
+}
+
+// message is a request of raft.
+type message struct {
+	from, to string // node names
+	args     any
+}
+
+func (m message) isHeartbeat() bool {
+	args, ok := m.args.(*raft.AppendEntriesRequest)
+	return ok && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
+}
+
+// faults is the set of active faults.
+type faults struct {
+	mu     sync.Mutex
+	active []*fault // replaced, never changed; guarded by mu
+}
+
+func (fs *faults) add(f fault) (remove func()) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.active = append(slices.Clip(fs.active), &f)
+	return func() {
+		fs.mu.Lock()
+		defer fs.mu.Unlock()
+		fs.active = slices.DeleteFunc(slices.Clone(fs.active), func(other *fault) bool { return other == &f })
+	}
+}
+
+func (fs *faults) addFor(d time.Duration, f fault) { time.AfterFunc(d, fs.add(f)) }
+
+func (fs *faults) list() []*fault {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	return fs.active
+}
+
+func (fs *faults) clear() {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.active = nil
+}
+
+func (w *world) latency(from, to string) time.Duration {
+	latency := w.between(100*time.Microsecond, time.Millisecond)
+	for _, f := range w.faults.list() {
+		if f.latency != nil {
+			latency += f.latency(from, to)
+		}
+	}
+	return latency
+}
+
+// hold delays the requests that match until release is called.
+func (w *world) hold(match func(message) bool) (release func()) {
+	released := make(chan struct{})
+	remove := w.faults.add(fault{request: func(m message, send func() error) error {
+		if match(m) {
+			<-released
+		}
+		return send()
+	}})
+	release = sync.OnceFunc(func() {
+		remove()
+		close(released)
+	})
+	w.held = append(w.held, release)
+	return release
+}
+
+// slowDisk makes each flush of some machines take d. bbolt flushes twice for each write.
+func slowDisk(d time.Duration, machines ...*machine) fault {
+	return fault{write: func(p *process, _ string, write func() error) error {
+		if slices.Contains(machines, p.machine) {
+			time.Sleep(2 * d)
+		}
+		return write()
+	}}
+}
+
+var errDropped = errors.New("dropped by the simulation")
+
+// simTransport sits between the workarounds and the network, so it sees what really leaves a node.
+type simTransport struct {
+	raftfix.Network
+	w *world
+	p *process
+}
+
+func (t simTransport) send(to raft.ServerID, args any, send func() error) error {
+	m := message{from: t.p.machine.name, to: peer.NodeName(to), args: args}
+	t.w.checkNode(t.p)
+	t.w.checkRequest(m)
+	for _, f := range t.w.faults.list() {
+		if inner := send; f.request != nil {
+			send = func() error { return f.request(m, inner) }
+		}
+	}
+	return send()
+}
+
+func (t simTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	return t.send(id, args, func() error { return t.Network.AppendEntries(id, to, args, resp) })
+}
+
+func (t simTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	return t.send(id, args, func() error { return t.Network.RequestVote(id, to, args, resp) })
+}
+
+func (t simTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	return t.send(id, args, func() error { return t.Network.RequestPreVote(id, to, args, resp) })
+}
+
+func (t simTransport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.send(id, args, func() error { return t.Network.TimeoutNow(id, to, args, resp) })
+}
+
+func (t simTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	return t.send(id, args, func() error { return t.Network.InstallSnapshot(id, to, args, resp, data) })
+}
+
+// simDisk implements storage.Faults.
+type simDisk struct {
+	w *world
+	p *process
+}
+
+func (d simDisk) Call(op string, call func() error) error {
+	isWrite := op == storage.OpStoreLogs || op == storage.OpDeleteRange || op == storage.OpSet
+	if !isWrite {
+		return call()
+	}
+	time.Sleep(d.w.between(500*time.Microsecond, 5*time.Millisecond))
+	if d.p.node.Load() == nil { // Faults begin once the node has started.
+		return call()
+	}
+	write := func() error {
+		d.w.checkNode(d.p)
+		if d.p.killed.Load() {
+			if op == storage.OpSet {
+				runtime.Goexit() // raft panics if it cannot store its term.
+			}
+			return errDropped
+		}
+		defer d.w.checkDisk(d.p)
+		return call()
+	}
+	for _, f := range d.w.faults.list() {
+		if inner := write; f.write != nil {
+			write = func() error { return f.write(d.p, op, inner) }
+		}
+	}
+	return write()
+}

@@ -1,0 +1,144 @@
+package cluster_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/storage"
+)
+
+// invariants checks the causes of lost writes, which show long before a client could notice an effect.
+type invariants struct {
+	logger *slog.Logger
+
+	mu        sync.Mutex
+	found     []string
+	committed map[uint64]entryID // by index
+	leaders   map[uint64]string  // by term
+	disks     map[*machine]diskState
+}
+
+type entryID struct {
+	term uint64
+	kind raft.LogType
+	data [sha256.Size]byte
+}
+
+type diskState struct {
+	term, voteTerm uint64
+	candidate      string
+}
+
+func newInvariants(logger *slog.Logger) *invariants {
+	return &invariants{logger: logger, committed: map[uint64]entryID{}, leaders: map[uint64]string{}, disks: map[*machine]diskState{}}
+}
+
+func (v *invariants) violate(format string, args ...any) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.violateLocked(format, args...)
+}
+
+func (v *invariants) violateLocked(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	v.logger.Error("SIM violation: " + text)
+	if len(v.found) < 5 { // Later ones are mostly consequences.
+		v.found = append(v.found, text)
+	}
+}
+
+func (v *invariants) violations() []string {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return slices.Clone(v.found)
+}
+
+// checkNode checks that a node's state has not gone back, and that it has committed the same entries as all others.
+func (v *invariants) checkNode(p *process) {
+	n := p.node.Load()
+	if n == nil || p.killed.Load() {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	seq := n.FSM().View().Seq()
+	if seq < p.seq {
+		v.violateLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
+	}
+	p.seq = seq
+	commit := n.Raft().CommitIndex()
+	if restores := n.FSM().Restores(); restores != p.restores {
+		// The log below an installed snapshot is never applied.
+		snapshots, _ := n.Storage().Snapshots.List()
+		p.restores, p.checked = restores, max(p.checked, snapshots[0].Index)
+	}
+	for ; p.checked < commit; p.checked++ {
+		var entry raft.Log
+		if n.Storage().Logs.GetLog(p.checked+1, &entry) != nil {
+			return // A snapshot has just replaced it.
+		}
+		id := entryID{entry.Term, entry.Type, sha256.Sum256(entry.Data)}
+		if other, ok := v.committed[entry.Index]; !ok {
+			v.committed[entry.Index] = id
+		} else if other != id {
+			v.violateLocked("entry %d is a %s of term %d on %s, and a different %s of term %d elsewhere",
+				entry.Index, id.kind, id.term, p.machine.name, other.kind, other.term)
+		}
+	}
+}
+
+// checkDisk checks that a crash at this moment would neither lower the node's term nor change its vote in that term.
+func (v *invariants) checkDisk(p *process) {
+	stable := p.node.Load().Storage().Stable
+	var now diskState // A key that was never written counts as zero.
+	now.term, _ = stable.GetUint64([]byte(storage.CurrentTerm))
+	now.voteTerm, _ = stable.GetUint64([]byte("LastVoteTerm"))
+	candidate, _ := stable.Get([]byte("LastVoteCand"))
+	now.candidate = string(candidate)
+
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	before := v.disks[p.machine]
+	v.disks[p.machine] = now
+	if now.term < before.term {
+		v.violateLocked("the term of %s fell from %d to %d", p.machine.name, before.term, now.term)
+	}
+	if before.voteTerm == now.term && before.candidate != "" && before.candidate != now.candidate {
+		v.violateLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate, now.candidate, now.term)
+	}
+}
+
+func (v *invariants) forgetDisk(m *machine) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	delete(v.disks, m)
+}
+
+// checkRequest checks that a term has one leader, which sends nothing from a later term and commits only what it has sent.
+func (v *invariants) checkRequest(m message) {
+	args, ok := m.args.(*raft.AppendEntriesRequest)
+	if !ok {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if leader, ok := v.leaders[args.Term]; ok && leader != m.from {
+		v.violateLocked("%s and %s both lead in term %d", leader, m.from, args.Term)
+	}
+	v.leaders[args.Term] = m.from
+	index, term := args.PrevLogEntry, args.PrevLogTerm
+	if n := len(args.Entries); n > 0 {
+		index, term = args.Entries[n-1].Index, args.Entries[n-1].Term
+	}
+	if term > args.Term {
+		v.violateLocked("%s sends entry %d of term %d as the leader of term %d", m.from, index, term, args.Term)
+	}
+	if args.LeaderCommitIndex > index {
+		v.violateLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to, args.LeaderCommitIndex, index)
+	}
+}

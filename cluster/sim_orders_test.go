@@ -1,0 +1,220 @@
+package cluster_test
+
+import (
+	"context"
+	"io/fs"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/clustertest"
+	"domicile/cluster/storage"
+)
+
+// The tests in this file script orders of events that random faults hit too rarely.
+
+// three founds a region of three nodes.
+func (w *world) three() (leader, second, third *machine) {
+	w.t.Helper()
+	w.found(3)
+	leader = w.leader()
+	followers := w.without(leader)
+	return leader, followers[0], followers[1]
+}
+
+// elect makes a node the leader without the consent of the current one.
+func (w *world) elect(m *machine) {
+	w.t.Helper()
+	m.node().Campaign()
+	w.await(m.name+" leads", time.Second, func() bool { return w.leader() == m })
+}
+
+// The old leader gets its successor's heartbeat first, a forwarded write second, and everything else third (raft issue 695).
+func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		old, successor, _ := w.three()
+		releaseHeartbeats := w.hold(func(m message) bool { return m.to == old.name && m.isHeartbeat() })
+		releaseRest := w.hold(func(m message) bool { return (m.from == old.name || m.to == old.name) && !m.isHeartbeat() })
+		time.Sleep(10 * time.Millisecond)
+		w.elect(successor)
+		if !w.write(successor) {
+			w.t.Fatal("the successor takes no write")
+		}
+		time.Sleep(100 * time.Millisecond)
+		if old.node().Raft().State() != raft.Leader {
+			w.t.Fatal("the old leader has stepped down too early for this test")
+		}
+
+		term := successor.node().Raft().CurrentTerm()
+		releaseHeartbeats()
+		for old.node().Raft().CurrentTerm() < term {
+			time.Sleep(100 * time.Microsecond)
+		}
+		if err := old.node().ReceiveForwarded(clustertest.CreateOrganization(-1)); err != nil {
+			w.t.Fatal(err)
+		}
+		time.Sleep(50 * time.Millisecond)
+		releaseRest()
+		w.mustAgree()
+	})
+}
+
+// Heartbeats wait for nothing, although raft's main loop waits for the disk.
+func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, _, _ := w.three()
+		term := leader.node().Raft().CurrentTerm()
+		w.faults.add(slowDisk(300*time.Millisecond, w.all()...))
+		for range 5 {
+			if !w.write(leader) {
+				w.t.Fatal("a write failed")
+			}
+		}
+		if w.leader() != leader || leader.node().Raft().CurrentTerm() != term {
+			w.t.Errorf("there was an election:\n%s", w.describe())
+		}
+	})
+}
+
+func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, second, third := w.three()
+		base := second.node().Raft().ReloadableConfig().ElectionTimeout
+		w.faults.add(slowDisk(100*time.Millisecond, w.all()...))
+		w.kill(leader)
+		w.mustServe(10*time.Second, second)
+		for _, m := range []*machine{second, third} {
+			if timeout := m.node().Raft().ReloadableConfig().ElectionTimeout; timeout != base {
+				w.t.Errorf("%s keeps an election timeout of %s, want %s", m.name, timeout, base)
+			}
+		}
+	})
+}
+
+// A transfer to a lagging follower is interrupted, and the same node leads again later (raft issue 696).
+func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		first, lagging, third := w.three()
+		release := w.hold(func(m message) bool { return m.from == first.name && m.to == lagging.name && !m.isHeartbeat() })
+		w.mustServe(time.Second, first, third)
+		if first.node().HandOver(context.Background(), lagging.name) == nil {
+			w.t.Fatal("a follower that lacks an entry took over")
+		}
+		w.elect(third)
+		release()
+		w.mustAgree()
+
+		w.elect(first)
+		w.mustServe(10*time.Second, lagging, third)
+		if first.exits.Load() != 1 {
+			w.t.Error("the transfer was not stuck: this test needs another order, or raft is fixed")
+		}
+		w.mustAgree()
+	})
+}
+
+// checkDisk looks at the vote after each write, which covers a crash between the two parts (raft issue 746).
+func TestSimulation_voteForAnotherCandidateIsNeverHalfStored(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		_, second, third := w.three()
+		for _, m := range []*machine{second, third} {
+			w.elect(m)
+			w.mustAgree()
+		}
+	})
+}
+
+func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		old, successor, third := w.three()
+		term := old.node().Raft().CurrentTerm()
+		w.elect(successor)
+		w.mustAgree()
+		w.faults.add(fault{request: func(m message, send func() error) error {
+			if m.from == old.name {
+				w.t.Errorf("the replaced leader sends a %T", m.args)
+			}
+			return send()
+		}})
+		// These are the calls of a replication goroutine that wakes up from its backoff.
+		transport, to := old.node().RaftTransport(), third.node().RaftTransport().LocalAddr()
+		appendErr := transport.AppendEntries("", to, &raft.AppendEntriesRequest{Term: term, PrevLogEntry: 1}, new(raft.AppendEntriesResponse))
+		installErr := transport.InstallSnapshot("", to, &raft.InstallSnapshotRequest{Term: term}, new(raft.InstallSnapshotResponse), strings.NewReader(""))
+		if appendErr == nil || installErr == nil {
+			w.t.Errorf("errors: %v and %v; want two", appendErr, installErr)
+		}
+	})
+}
+
+// raft would keep a configuration that it could not store (raft issue 726).
+func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, second, _ := w.three()
+		n := leader.node()
+		w.faults.addFor(10*time.Millisecond, fault{write: func(p *process, op string, write func() error) error {
+			if p.machine == leader && op == storage.OpStoreLogs {
+				return &fs.PathError{Op: "write", Err: syscall.ENOSPC}
+			}
+			return write()
+		}})
+		n.Raft().AddNonvoter("stranger.1", "stranger.1@127.0.0.1:1", 0, 0)
+		w.mustServe(10*time.Second, second)
+		w.mustAgree()
+		if leader.exits.Load() != 1 {
+			w.t.Errorf("the leader exited %d times, want once", leader.exits.Load())
+		}
+	})
+}
+
+// One voter is down while a fourth is added. Then the leader is lost, and only the new voter has all entries.
+func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, second, absent := w.three()
+		w.kill(absent)
+		added := w.addMachine()
+		w.start(added)
+		w.await("the new node votes", 10*time.Second, func() bool { return voters(second) == 4 && voters(added) == 4 })
+		w.mustServe(time.Second, second, added)
+
+		w.faults.add(fault{request: func(m message, send func() error) error {
+			if m.from == leader.name && m.to == second.name && !m.isHeartbeat() {
+				return errDropped
+			}
+			return send()
+		}})
+		w.clients.requests.Go(func() { w.write(leader) })
+		w.await("the new node is ahead", time.Second, func() bool { return added.node().Raft().LastIndex() > second.node().Raft().LastIndex() })
+		w.kill(leader)
+		w.revive(absent)
+		w.mustServe(10*time.Second, second, absent, added)
+	})
+}
+
+func voters(m *machine) (count int) {
+	for _, member := range m.node().Members() {
+		if member.Voter {
+			count++
+		}
+	}
+	return count
+}
+
+func TestSimulation_soleFounderSurvivesACrashDuringBootstrap(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		var crashed atomic.Bool
+		w.faults.add(fault{write: func(p *process, op string, write func() error) error {
+			if op == storage.OpStoreLogs && !crashed.Swap(true) {
+				w.crash(p)
+			}
+			return write()
+		}})
+		w.found(1)
+		if !crashed.Load() {
+			w.t.Error("the node did not crash")
+		}
+	})
+}

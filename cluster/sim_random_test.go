@@ -1,0 +1,240 @@
+package cluster_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster"
+	"domicile/cluster/peer"
+	"domicile/cluster/storage"
+	"domicile/internal/pause"
+)
+
+var (
+	firstSeed = flag.Uint64("first-seed", 1, "the first seed of TestSimulation_randomFaults")
+	seedCount = flag.Uint64("seeds", 20, "how many seeds TestSimulation_randomFaults runs")
+)
+
+const (
+	faultPhase    = 15 * time.Second
+	recoveryLimit = 30 * time.Second
+)
+
+// Each seed chooses a size and some kinds of faults, and injects them while clients write and read. Afterwards a minority
+// may stay down. The others must serve again, and in the end all nodes must have every acknowledged write.
+func TestSimulation_randomFaults(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			simulate(t, seed, func(w *world) { runRandomFaults(w, newDice(seed, 2)) })
+		})
+	}
+}
+
+func runRandomFaults(w *world, plan *dice) {
+	size := pick(plan, []int{3, 3, 5})
+	trailing := pick(plan, []uint64{0, 0, 8, 32})
+	w.configure = func(c *cluster.Config) {
+		if trailing > 0 { // Followers then need snapshots.
+			c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = trailing, trailing, 300*time.Millisecond
+		}
+	}
+	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.chance(0.4) })
+	changeMembers := plan.chance(0.4)
+	w.logger.Info("SIM plan", "nodes", size, "trailing_logs", trailing, "membership_changes", changeMembers)
+	w.found(size)
+
+	ctx, cancel := context.WithTimeout(context.Background(), faultPhase)
+	defer cancel()
+	var actors sync.WaitGroup
+	actors.Go(func() { runClients(ctx, w) })
+	settled := true
+	if changeMembers {
+		actors.Go(func() { settled = runMembershipChanges(ctx, w, size) })
+	}
+	for len(kinds) > 0 && pause.For(ctx, plan.between(100*time.Millisecond, 1500*time.Millisecond)) == nil {
+		victim := pick(plan, w.all())
+		if leader := w.leader(); plan.chance(0.5) && leader != nil {
+			victim = leader
+		}
+		for more := true; more; more = plan.chance(0.5) { // Faults of one node often come together.
+			kind, d := pick(plan, kinds), plan.between(20*time.Millisecond, 3*time.Second)
+			w.logger.Info("SIM fault", "kind", kind.name, "node", victim.name, "for", d)
+			kind.inject(w, victim, d)
+		}
+	}
+	<-ctx.Done()
+	w.faults.clear()
+	stopped := time.Now()
+	actors.Wait()
+
+	var down []*machine
+	for settled && len(down) < (len(w.all())-1)/2 && plan.chance(0.5) {
+		down = append(down, pick(plan, w.without(down...)))
+		w.kill(down[len(down)-1])
+	}
+	w.logger.Info("SIM faults have stopped", "down", len(down))
+	w.mustServe(recoveryLimit-time.Since(stopped), w.without(append(down, leaving(w)...)...)...)
+	for _, m := range down {
+		w.revive(m)
+	}
+	for _, m := range leaving(w) {
+		w.retire(m)
+	}
+	w.mustAgree()
+}
+
+func runClients(ctx context.Context, w *world) {
+	for pause.For(ctx, w.between(5*time.Millisecond, 400*time.Millisecond)) == nil {
+		m, request := pick(w.dice, w.all()), pick(w.dice, []func(*machine) bool{w.write, w.write, w.read})
+		w.clients.requests.Go(func() { request(m) })
+	}
+}
+
+type faultKind struct {
+	name   string
+	inject func(w *world, victim *machine, d time.Duration)
+}
+
+var faultKinds = []faultKind{
+	{"late packets", func(w *world, victim *machine, d time.Duration) {
+		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
+			if (from == victim.address || to == victim.address) && w.chance(0.5) {
+				return w.between(20*time.Millisecond, time.Second)
+			}
+			return 0
+		}})
+	}},
+	{"late requests, punctual heartbeats", func(w *world, victim *machine, d time.Duration) {
+		end := time.Now().Add(d)
+		w.faults.addFor(d, fault{request: func(m message, send func() error) error {
+			if (m.from == victim.name || m.to == victim.name) && !m.isHeartbeat() {
+				time.Sleep(time.Until(end))
+			}
+			return send()
+		}})
+	}},
+	{"lost requests and responses", func(w *world, victim *machine, d time.Duration) {
+		w.faults.addFor(d, fault{request: func(m message, send func() error) error {
+			if m.from != victim.name && m.to != victim.name || w.chance(0.5) {
+				return send()
+			}
+			if w.chance(0.5) {
+				_ = send()
+			}
+			return errDropped
+		}})
+	}},
+	{"cut", func(w *world, victim *machine, d time.Duration) {
+		end, other := time.Now().Add(d), pick(w.dice, w.all())
+		isCut := pick(w.dice, []func(from, to string) bool{
+			func(from, to string) bool { return from == victim.address || to == victim.address },
+			func(from, _ string) bool { return from == victim.address },
+			func(_, to string) bool { return to == victim.address },
+			func(from, to string) bool { return from == victim.address && to == other.address },
+		})
+		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
+			if isCut(from, to) { // Each connection retransmits by its own timer.
+				return time.Until(end) + w.between(time.Millisecond, 200*time.Millisecond)
+			}
+			return 0
+		}})
+	}},
+	{"refused connections", func(w *world, victim *machine, d time.Duration) {
+		share := 2 * w.float()
+		w.network.Refuse(victim.address, d)
+		w.network.Reset(func(_, to string) bool { return to == victim.address && w.chance(share) })
+	}},
+	{"slow disk", func(w *world, victim *machine, d time.Duration) {
+		w.faults.addFor(d, slowDisk(w.between(10*time.Millisecond, 200*time.Millisecond), victim))
+	}},
+	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
+		if n, to := victim.node(), pick(w.dice, w.all()); n != nil {
+			w.clients.requests.Go(func() { _ = n.HandOver(context.Background(), to.name) }) // It may fail.
+		}
+	}},
+	{"crash", func(w *world, victim *machine, _ time.Duration) {
+		if p := victim.process.Load(); p != nil {
+			w.crash(p)
+		}
+	}},
+	{"crash between writes", func(w *world, _ *machine, d time.Duration) {
+		w.faults.addFor(d, fault{write: func(p *process, op string, write func() error) error {
+			if w.chance(0.01) || op == storage.OpSet && w.chance(0.1) {
+				w.crash(p)
+			}
+			return write()
+		}})
+	}},
+}
+
+// runMembershipChanges adds, replaces and removes nodes. Like an operator, it lets one change finish before the next, and it
+// reports whether the last one did.
+func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool) {
+	for pause.For(ctx, w.between(200*time.Millisecond, 4*time.Second)) == nil {
+		switch m := pick(w.dice, w.all()); {
+		case len(w.all()) > size:
+			remove(ctx, w, m)
+		case w.chance(0.5):
+			w.start(w.addMachine())
+		default:
+			w.kill(m)
+			w.wipe(m)
+			w.revive(m)
+		}
+		for !allVote(w) {
+			if pause.For(ctx, 100*time.Millisecond) != nil {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func remove(ctx context.Context, w *world, m *machine) {
+	w.logger.Info("SIM remove", "node", m.name)
+	m.leaving.Store(true)
+	for pause.For(ctx, 100*time.Millisecond) == nil {
+		if n := pick(w.dice, w.without(m)).node(); n != nil && n.Remove(ctx, m.name, "operator") == nil {
+			w.retire(m)
+			return
+		}
+	}
+}
+
+// leaving lists the machines whose removal may or may not have happened.
+func leaving(w *world) []*machine {
+	return slices.DeleteFunc(w.all(), func(m *machine) bool { return !m.leaving.Load() })
+}
+
+// allVote reports whether the region has committed a configuration in which exactly the current nodes vote.
+func allVote(w *world) bool {
+	leader := w.leader()
+	if leader == nil {
+		return false
+	}
+	n := leader.node()
+	if n == nil {
+		return false
+	}
+	servers := n.Raft().GetConfiguration().Configuration().Servers
+	votes := func(m *machine) bool {
+		node := m.node()
+		return node != nil && slices.ContainsFunc(servers, func(s raft.Server) bool {
+			return s.Suffrage == raft.Voter && s.ID == peer.ParseAddress(node.RaftTransport().LocalAddr()).ID
+		})
+	}
+	all := w.all()
+	if len(servers) != len(all) || slices.ContainsFunc(all, func(m *machine) bool { return !votes(m) }) {
+		return false
+	}
+	last := n.Raft().LastIndex()
+	term := n.Raft().CurrentTerm()
+	return eventually(time.Second, func() bool { return n.Raft().CommitIndex() >= last }) && n.Raft().CurrentTerm() == term
+}

@@ -1,0 +1,353 @@
+package cluster_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster"
+	"domicile/cluster/clustertest"
+	"domicile/cluster/raftfix"
+	"domicile/cluster/storage"
+	"domicile/internal/seal"
+)
+
+// world runs real nodes on a fake clock, over a network in memory and on real files. Its supervisor restarts a node that
+// exits. The invariants are checked at each of a node's disk writes and raft requests.
+type world struct {
+	*dice
+	*invariants
+	t         *testing.T
+	dir       string
+	logger    *slog.Logger
+	network   *clustertest.MemoryNetwork
+	faults    faults
+	configure func(*cluster.Config)
+	clients   clients
+	held      []func() // releases the requests that a script holds
+
+	ca      []byte
+	caKey   seal.Secret
+	keyring *seal.Keyring
+
+	restarts sync.WaitGroup
+	mu       sync.Mutex
+	machines []*machine // guarded by mu
+}
+
+// machine is where one node runs, across restarts.
+type machine struct {
+	name, address, dir string
+	credentials        *seal.PeerCredentials
+	founders           []string // the seeds until the region exists
+	process            atomic.Pointer[process]
+	exits              atomic.Int64
+	leaving            atomic.Bool // its removal was requested
+	retired            atomic.Bool // it was removed from the region
+	held               atomic.Bool // the supervisor must not restart it
+}
+
+// process is one run of a node.
+type process struct {
+	machine *machine
+	node    atomic.Pointer[cluster.Node] // nil while it starts
+	killed  atomic.Bool
+
+	// The invariants' progress, guarded by their lock.
+	checked, restores, seq uint64
+}
+
+// node returns the machine's node, or nil if none is running.
+func (m *machine) node() *cluster.Node {
+	if p := m.process.Load(); p != nil && !p.killed.Load() {
+		return p.node.Load()
+	}
+	return nil
+}
+
+// simulate runs a test in a world without nodes. The log goes to a file as it is written, so that it survives a panic. It is
+// deleted if the test passes: the scheduler and raft's timers are not seeded, so a failure may never happen again.
+func simulate(t *testing.T, seed uint64, test func(*world)) {
+	t.Helper()
+	file, err := os.CreateTemp("", "domicile-"+strings.ReplaceAll(t.Name(), "/", "-")+"-*.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, finished := t.TempDir(), false
+	defer func() {
+		// raft does not resolve its futures at shutdown. synctest reports the goroutines that wait for them as a deadlock.
+		if p := recover(); p != nil && !(finished && strings.HasPrefix(fmt.Sprint(p), "deadlock")) {
+			t.Errorf("panic: %v", p)
+		}
+		_ = file.Close()
+		if t.Failed() {
+			t.Logf("the full log is in %s", file.Name())
+		} else {
+			_ = os.Remove(file.Name())
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		logger := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		w := &world{dice: newDice(seed, 1), t: t, dir: dir, logger: logger, keyring: seal.GenerateKeyring()}
+		w.invariants = newInvariants(logger)
+		w.network = clustertest.NewMemoryNetwork(w.latency)
+		if w.ca, w.caKey, err = seal.NewAuthority("test", time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		defer func() {
+			w.stop()
+			for _, violation := range w.violations() {
+				t.Error(violation)
+			}
+			finished = true
+		}()
+		test(w)
+	})
+}
+
+// found starts the first nodes and waits until they serve.
+func (w *world) found(size int) []*machine {
+	w.t.Helper()
+	var seeds []string
+	for range size {
+		seeds = append(seeds, w.addMachine().address)
+	}
+	for _, m := range w.all() {
+		m.founders = seeds
+		w.start(m)
+	}
+	w.mustServe(10*time.Second, w.all()...)
+	time.Sleep(time.Second) // A new leader writes a few entries of its own.
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, m := range w.machines {
+		m.founders = nil
+	}
+	return slices.Clone(w.machines)
+}
+
+func (w *world) addMachine() *machine {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	number := len(w.machines)
+	m := &machine{name: fmt.Sprint("node-", number), address: fmt.Sprint("127.0.0.1:", 7100+number)}
+	m.dir = filepath.Join(w.dir, m.name)
+	cert, key, err := seal.IssueNode(w.ca, w.caKey, m.name, nil, time.Now(), 90*24*time.Hour)
+	must(err)
+	for suffix, content := range map[string][]byte{".crt": cert, ".key": []byte(key.Reveal()), ".ca": w.ca} {
+		must(os.WriteFile(m.dir+suffix, content, 0o600))
+	}
+	m.credentials, err = seal.PeerTLS(m.dir+".crt", m.dir+".key", m.dir+".ca")
+	must(err)
+	w.machines = append(w.machines, m)
+	return m
+}
+
+// must is for the setup of a machine, which also runs outside of the test's goroutine.
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// all lists the machines that belong to the region, running or not.
+func (w *world) all() []*machine {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return m.retired.Load() })
+}
+
+// without returns all machines but these.
+func (w *world) without(excluded ...*machine) []*machine {
+	return slices.DeleteFunc(w.all(), func(m *machine) bool { return slices.Contains(excluded, m) })
+}
+
+// leader returns the machine that leads in the highest term, or nil.
+func (w *world) leader() (leader *machine) {
+	var term uint64
+	for _, m := range w.all() {
+		if n := m.node(); n != nil && n.Raft().State() == raft.Leader && n.Raft().CurrentTerm() > term {
+			leader, term = m, n.Raft().CurrentTerm()
+		}
+	}
+	return leader
+}
+
+func (w *world) config(m *machine) cluster.Config {
+	config := cluster.Config{
+		DataDir: m.dir, Listen: m.address, Advertise: m.address, Credentials: m.credentials, Keyring: w.keyring,
+		Logger: w.logger.With("node", m.name), Bind: w.network.Bind,
+		Dial:    func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, m.address, to) },
+		Resolve: func(_ context.Context, host string) ([]string, error) { return []string{host}, nil },
+	}
+	w.mu.Lock()
+	config.Seeds, config.BootstrapExpect = m.founders, len(m.founders)
+	w.mu.Unlock()
+	if config.Seeds == nil {
+		for _, seed := range w.all() {
+			config.Seeds = append(config.Seeds, seed.address)
+		}
+	}
+	if w.configure != nil {
+		w.configure(&config)
+	}
+	return config
+}
+
+// start starts the node of a machine, unless one is running or the machine is held.
+func (w *world) start(m *machine) {
+	p := &process{machine: m}
+	if m.held.Load() || !m.process.CompareAndSwap(nil, p) {
+		return
+	}
+	config := w.config(m)
+	config.Exit = func(code int) {
+		if p.killed.Load() {
+			return
+		}
+		m.exits.Add(1)
+		if code != cluster.ExitStalled {
+			w.violate("%s exits with status %d", m.name, code)
+		}
+		w.crash(p)
+	}
+	settings := storage.DefaultSettings()
+	settings.Faults = simDisk{w, p}
+	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 39, 1 << 40, nil }
+	w.logger.Info("SIM start", "node", m.name)
+	n, err := cluster.StartSimulated(config, settings, func(inner raftfix.Network) raftfix.Network { return simTransport{inner, w, p} })
+	if err != nil {
+		w.violate("%s does not start: %v", m.name, err)
+		m.process.Store(nil)
+		return
+	}
+	p.node.Store(n)
+}
+
+// crash ends a process at once, and has the supervisor restart it. It may be called from the node's own goroutines.
+func (w *world) crash(p *process) {
+	n := p.node.Load()
+	if n == nil || p.killed.Swap(true) {
+		return
+	}
+	w.logger.Info("SIM crash", "node", p.machine.name)
+	n.Fence()
+	w.restarts.Go(func() {
+		_ = n.Raft().Shutdown().Error() // Delayed requests may outlast the timeout of the node's own Shutdown.
+		ctx, cancel := context.WithCancel(context.Background())
+		cancel()
+		if err := n.Shutdown(ctx); err != nil {
+			w.violate("%s does not stop: %v", p.machine.name, err)
+		}
+		p.machine.process.Store(nil)
+		time.Sleep(w.between(10*time.Millisecond, 2*time.Second))
+		w.start(p.machine)
+	})
+}
+
+// kill crashes a machine's node, and keeps it down until revive.
+func (w *world) kill(m *machine) {
+	m.held.Store(true)
+	for p := m.process.Load(); p != nil; p = m.process.Load() {
+		w.crash(p)
+		time.Sleep(time.Millisecond) // It may still be starting, or release its files.
+	}
+}
+
+func (w *world) revive(m *machine) {
+	m.held.Store(false)
+	w.start(m)
+}
+
+// wipe replaces the disk of a machine whose node was killed.
+func (w *world) wipe(m *machine) {
+	w.logger.Info("SIM wipe", "node", m.name)
+	must(os.RemoveAll(m.dir))
+	w.forgetDisk(m)
+}
+
+// retire stops a machine for good.
+func (w *world) retire(m *machine) {
+	m.retired.Store(true)
+	w.kill(m)
+}
+
+func (w *world) stop() {
+	w.faults.clear()
+	for _, release := range w.held {
+		release()
+	}
+	for _, m := range w.all() {
+		w.kill(m)
+	}
+	w.restarts.Wait()
+	w.clients.requests.Wait()
+}
+
+// eventually polls a condition on the fake clock, and reports whether it became true in time.
+func eventually(limit time.Duration, condition func() bool) bool {
+	for deadline := time.Now().Add(limit); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		if condition() {
+			return !time.Now().After(deadline)
+		}
+	}
+	return false
+}
+
+func (w *world) await(what string, limit time.Duration, condition func() bool) {
+	w.t.Helper()
+	if !eventually(limit, condition) {
+		w.t.Fatalf("not within %s: %s\n%s", limit, what, w.describe())
+	}
+}
+
+func (w *world) describe() string {
+	var lines []string
+	for _, m := range w.all() {
+		if n := m.node(); n == nil {
+			lines = append(lines, m.name+" is down")
+		} else {
+			r := n.Raft()
+			lines = append(lines, fmt.Sprintf("%s: %s in term %d, %d of %d entries committed, seq %d, %d of %d members vote",
+				m.name, r.State(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), n.FSM().View().Seq(), voters(m), len(n.Members())))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// dice is a seeded source of randomness that is safe for concurrent use.
+type dice struct {
+	mu  sync.Mutex
+	rng *rand.Rand
+}
+
+func newDice(seed, stream uint64) *dice { return &dice{rng: rand.New(rand.NewPCG(seed, stream))} }
+
+func (d *dice) float() float64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.rng.Float64()
+}
+
+func (d *dice) chance(p float64) bool { return d.float() < p }
+
+// between returns a duration whose logarithm is uniform, so that each order of magnitude is equally likely.
+func (d *dice) between(low, high time.Duration) time.Duration {
+	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), d.float()))
+}
+
+func pick[T any](d *dice, items []T) T { return items[int(d.float()*float64(len(items)))] }
