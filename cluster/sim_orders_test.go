@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/clustertest"
+	"domicile/cluster/peer"
 	"domicile/cluster/storage"
 )
 
@@ -147,6 +148,40 @@ func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 		if appendErr == nil || installErr == nil {
 			w.t.Errorf("errors: %v and %v; want two", appendErr, installErr)
 		}
+	})
+}
+
+// A leader that has missed a follower's responses sends it a snapshot that is older than its state (raft issue 721).
+func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, follower, _ := w.three()
+		r := leader.node().Raft()
+		if err := r.Snapshot().Error(); err != nil {
+			w.t.Fatal(err)
+		}
+		w.mustServe(time.Second, follower)
+
+		snapshots := leader.node().Storage().Snapshots
+		list, _ := snapshots.List()
+		meta, data, err := snapshots.Open(list[0].ID)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		defer data.Close()
+		from, to := leader.node().RaftTransport().LocalAddr(), follower.node().RaftTransport().LocalAddr()
+		request := &raft.InstallSnapshotRequest{
+			RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(peer.ParseAddress(from).ID), Addr: []byte(from)},
+			SnapshotVersion: meta.Version, Term: r.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex,
+		}
+		var response raft.InstallSnapshotResponse
+		if err := leader.node().RaftTransport().InstallSnapshot("", to, request, &response, data); err != nil || !response.Success {
+			w.t.Errorf("response: %+v, %v; want success", response, err)
+		}
+		if restores := follower.node().FSM().Restores(); restores != 0 {
+			w.t.Errorf("the follower installed %d snapshots", restores)
+		}
+		w.mustAgree()
 	})
 }
 

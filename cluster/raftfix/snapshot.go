@@ -1,17 +1,39 @@
 package raftfix
 
-// maxRepeatedRestores is how many snapshots in a row a follower may install without applying an entry.
-const maxRepeatedRestores = 3
+import (
+	"io"
 
-// RestoreLoop detects a follower that installs the same snapshot forever (raft issue 697). That happens when its log has an
-// uncommitted entry at the snapshot's index. The node must restart: storage.Open then deletes the log.
-type RestoreLoop struct{ Restores, Index uint64 }
+	"github.com/hashicorp/raft"
+)
 
-// Detect takes the number of snapshots restored so far and the index of the last applied entry.
-func (l *RestoreLoop) Detect(restores, index uint64) bool {
-	if index != l.Index {
-		l.Restores, l.Index = restores, index
+// skipOldSnapshot acknowledges a snapshot without installing it if this node has already applied later entries, and reports
+// whether it did (raft issues 721 and 248).
+//
+// A leader that misses responses underestimates its follower, and sends a snapshot. raft would install it and take the
+// follower's state back in time. The acknowledgement is true, because the node holds every entry that the snapshot covers.
+func (t *Transport) skipOldSnapshot(rpc raft.RPC) bool {
+	args, ok := rpc.Command.(*raft.InstallSnapshotRequest)
+	r := t.raft.Load()
+	if !ok || r == nil || !t.follows(args) || r.AppliedIndex() <= args.LastLogIndex {
 		return false
 	}
-	return restores >= l.Restores+maxRepeatedRestores
+	go func() {
+		_, err := io.Copy(io.Discard, rpc.Reader) // The connection carries further requests after the snapshot.
+		rpc.Respond(&raft.InstallSnapshotResponse{Term: args.Term, Success: err == nil}, err)
+	}()
+	return true
+}
+
+// follows gives raft a heartbeat from the sender of a snapshot, and reports whether raft accepts the sender as its leader. When
+// it returns, the main loop has also finished all earlier requests.
+func (t *Transport) follows(args *raft.InstallSnapshotRequest) bool {
+	responses := make(chan raft.RPCResponse, 1)
+	t.deliver(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term}, RespChan: responses})
+	select {
+	case response := <-responses:
+		result, ok := response.Response.(*raft.AppendEntriesResponse)
+		return ok && result.Success
+	case <-t.closed:
+		return false
+	}
 }

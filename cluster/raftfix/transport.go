@@ -54,7 +54,9 @@ func (t *Transport) receive() {
 		select {
 		case rpc := <-incoming:
 			t.admitCandidate(rpc)
-			t.deliver(rpc)
+			if !t.skipOldSnapshot(rpc) {
+				t.deliver(rpc)
+			}
 		case <-t.closed:
 			return
 		}
