@@ -175,8 +175,9 @@ func (n *Node) startRaft() error {
 	guarded := raftfix.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
 	logs := aheadLog{LogStore: toldLog{LogStore: guarded, hush: n.transport.hush}, starts: n.transport.starts}
 	snapshots := receivingSnapshots{SnapshotStore: n.storage.Snapshots, installing: &n.installing}
+	votes := n.transport.ObserveVotes(raftfix.OrderVotes(n.storage.Stable))
 	var err error
-	n.raft, err = raft.NewRaft(n.raftConfig(), memory, logs, raftfix.OrderVotes(n.storage.Stable), snapshots, n.transport)
+	n.raft, err = raft.NewRaft(n.raftConfig(), memory, logs, votes, snapshots, n.transport)
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/cluster"
 	"domicile/cluster/clustertest"
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
@@ -30,6 +31,10 @@ func (w *world) three() (leader, second, third *machine) {
 // elect makes a node the leader without the consent of the current one.
 func (w *world) elect(m *machine) {
 	w.t.Helper()
+	w.await(m.name+" has all entries", time.Second, func() bool {
+		leader := w.leader()
+		return leader != nil && m.node().Raft().LastIndex() == leader.node().Raft().LastIndex()
+	})
 	m.node().Campaign()
 	w.await(m.name+" leads", time.Second, func() bool { return w.leader() == m })
 }
@@ -94,6 +99,36 @@ func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A rival gets no pre-vote while a candidate's election is open, but does afterwards.
+func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.configure = func(c *cluster.Config) {
+			c.Timing = cluster.Timing{Heartbeat: 2 * time.Second, Election: 2 * time.Second}
+		}
+		leader, candidate, rival := w.three()
+		w.hold(func(m message) bool { return m.from == candidate.name && m.to != candidate.name || m.from == leader.name })
+		time.Sleep(10 * time.Millisecond)
+		r := candidate.node().Raft()
+		term := r.CurrentTerm() + 1
+		candidate.node().Campaign()
+
+		transport, to := rival.node().RaftTransport(), candidate.node().RaftTransport().LocalAddr()
+		request := &raft.RequestPreVoteRequest{RPCHeader: header(transport.LocalAddr()), Term: term, LastLogIndex: r.LastIndex(), LastLogTerm: term - 1}
+		grants := func() bool {
+			var response raft.RequestPreVoteResponse
+			return transport.(raft.WithPreVote).RequestPreVote("", to, request, &response) == nil && response.Granted
+		}
+		if grants() {
+			w.t.Error("the candidate supports its rival")
+		}
+		w.await("the candidate grants a pre-vote", 3*time.Second, grants)
+	})
+}
+
+func header(from raft.ServerAddress) raft.RPCHeader {
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(peer.ParseAddress(from).ID), Addr: []byte(from)}
 }
 
 // A transfer to a lagging follower is interrupted, and the same node leads again later (raft issue 696).
@@ -170,8 +205,7 @@ func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 		defer data.Close()
 		from, to := leader.node().RaftTransport().LocalAddr(), follower.node().RaftTransport().LocalAddr()
 		request := &raft.InstallSnapshotRequest{
-			RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(peer.ParseAddress(from).ID), Addr: []byte(from)},
-			SnapshotVersion: meta.Version, Term: r.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+			RPCHeader: header(from), SnapshotVersion: meta.Version, Term: r.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex,
 		}
 		var response raft.InstallSnapshotResponse

@@ -4,6 +4,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -20,6 +21,7 @@ type Transport struct {
 	Network
 
 	raft      atomic.Pointer[raft.Raft] // nil until Attach
+	voted     atomic.Pointer[time.Time] // when this node last stored a vote
 	requests  chan raft.RPC             // read by raft's main loop
 	closed    chan struct{}
 	closeOnce sync.Once
@@ -54,7 +56,12 @@ func (t *Transport) receive() {
 		select {
 		case rpc := <-incoming:
 			t.admitCandidate(rpc)
-			if !t.skipOldSnapshot(rpc) {
+			switch rpc.Command.(type) {
+			case *raft.RequestPreVoteRequest:
+				t.handlePreVote(rpc)
+			case *raft.InstallSnapshotRequest:
+				t.handleSnapshot(rpc)
+			default:
 				t.deliver(rpc)
 			}
 		case <-t.closed:
@@ -67,6 +74,18 @@ func (t *Transport) deliver(rpc raft.RPC) {
 	select {
 	case t.requests <- rpc:
 	case <-t.closed:
+	}
+}
+
+// call delivers a request and waits for raft's response.
+func (t *Transport) call(request any) raft.RPCResponse {
+	responses := make(chan raft.RPCResponse, 1)
+	t.deliver(raft.RPC{Command: request, RespChan: responses})
+	select {
+	case response := <-responses:
+		return response
+	case <-t.closed:
+		return raft.RPCResponse{Error: raft.ErrTransportShutdown}
 	}
 }
 
