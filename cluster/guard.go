@@ -16,7 +16,7 @@ const (
 	guardPause = time.Second // between two looks
 	// maxWriteRejection is how long a leadership transfer may block writes. raft may wait that long for a follower.
 	maxWriteRejection = transportTimeout + 2*time.Second
-	// maxBarrierRejection is shorter: a transfer that blocks the first entry of a term began in an earlier one.
+	// maxBarrierRejection is shorter, because the region serves no reads either until the first entry of a term is applied.
 	maxBarrierRejection = 3 * time.Second
 )
 
@@ -36,7 +36,6 @@ func newGuard(n *Node) *guard {
 func (g *guard) run(ctx context.Context, work *sync.WaitGroup) {
 	work.Go(func() { g.knock(ctx) })
 	work.Go(func() { g.yield(ctx) })
-	work.Go(func() { g.watchRestores(ctx) })
 	work.Go(func() { g.snapshot(ctx) })
 	work.Go(func() {
 		if err := raftfix.BackOffElections(ctx, g.node.raft); err != nil {
@@ -88,18 +87,6 @@ func (g *guard) yield(ctx context.Context) {
 			g.node.logger.Warn("hand over because of the disk", "error", err)
 		}
 		warned = err != nil
-	}
-}
-
-// watchRestores notices a follower that installs one snapshot after the other and never applies an entry.
-func (g *guard) watchRestores(ctx context.Context) {
-	loop := raftfix.RestoreLoop{Restores: g.node.fsm.Restores(), Index: g.node.fsm.Index()}
-	for ctx.Err() == nil {
-		if loop.Detect(g.node.fsm.Restores(), g.node.fsm.Index()) && g.node.raft.State() == raft.Follower {
-			g.node.stall("the same snapshot is installed over and over; the next start repairs the log")
-			return
-		}
-		_ = pause.For(ctx, guardPause/4)
 	}
 }
 

@@ -172,7 +172,7 @@ func (n *Node) memory() weighedFSM {
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
 	memory := toldFSM{weighedFSM: n.memory(), hush: n.transport.hush, starts: n.transport.starts}
-	guarded := raftfix.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
+	guarded := n.transport.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
 	logs := aheadLog{LogStore: toldLog{LogStore: guarded, hush: n.transport.hush}, starts: n.transport.starts}
 	snapshots := receivingSnapshots{SnapshotStore: n.storage.Snapshots, installing: &n.installing}
 	votes := n.transport.ObserveVotes(raftfix.OrderVotes(n.storage.Stable))

@@ -106,6 +106,16 @@ func slowDisk(d time.Duration, machines ...*machine) fault {
 
 var errDropped = errors.New("dropped by the simulation")
 
+// dropEntries drops the requests that match, except for heartbeats.
+func dropEntries(match func(message) bool) fault {
+	return fault{request: func(m message, send func() error) error {
+		if match(m) && !m.isHeartbeat() {
+			return errDropped
+		}
+		return send()
+	}}
+}
+
 // simTransport sits between the workarounds and the network, so it sees what really leaves a node.
 type simTransport struct {
 	raftfix.Network

@@ -108,7 +108,9 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 			c.Timing = cluster.Timing{Heartbeat: 2 * time.Second, Election: 2 * time.Second}
 		}
 		leader, candidate, rival := w.three()
-		w.hold(func(m message) bool { return m.from == candidate.name && m.to != candidate.name || m.from == leader.name })
+		w.hold(func(m message) bool {
+			return m.from == candidate.name && m.to != candidate.name || m.from == leader.name
+		})
 		time.Sleep(10 * time.Millisecond)
 		r := candidate.node().Raft()
 		term := r.CurrentTerm() + 1
@@ -219,17 +221,111 @@ func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 	})
 }
 
+// snapshotAfter writes some entries and compacts the leader's log, so that a node that is down will need the snapshot.
+func (w *world) snapshotAfter(leader *machine, entries int) {
+	w.t.Helper()
+	for range entries {
+		w.mustServe(time.Second, leader)
+	}
+	must(leader.node().Raft().Snapshot().Error())
+}
+
+// The leader repeats entries after the snapshot, whose last entry is not in the follower's log (raft issue 248).
+func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
+		leader, follower, third := w.three()
+		var installed, lost atomic.Bool
+		w.faults.add(fault{request: func(m message, send func() error) error {
+			err := send()
+			switch args := m.args.(type) {
+			case *raft.InstallSnapshotRequest:
+				installed.Store(err == nil)
+			case *raft.AppendEntriesRequest:
+				if m.to == follower.name && installed.Load() && len(args.Entries) > 0 && !lost.Swap(true) {
+					return errDropped
+				}
+			}
+			return err
+		}})
+		w.kill(follower)
+		w.snapshotAfter(leader, 10)
+		w.mustServe(time.Second, leader)
+		w.revive(follower)
+		w.await("a response is lost", 30*time.Second, lost.Load)
+		w.kill(third)
+		w.mustServe(time.Second, leader, follower)
+	})
+}
+
+// A replaced leader has uncommitted entries up to and beyond the index of its successor's snapshot (raft issue 697).
+func TestSimulation_logThatContradictsASnapshotIsDeleted(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
+		old, successor, _ := w.three()
+		heal := w.faults.add(dropEntries(func(m message) bool { return m.from == old.name }))
+		for range 20 {
+			old.node().Raft().Barrier(0)
+		}
+		time.Sleep(20 * time.Millisecond)
+		w.kill(old)
+		heal()
+		w.mustServe(5*time.Second, successor)
+		w.snapshotAfter(w.leader(), 10)
+
+		w.configure = nil // With few trailing entries, raft would delete the stale ones itself.
+		w.revive(old)
+		w.mustServe(30*time.Second, old)
+		if old.exits.Load() != 1 {
+			w.t.Errorf("the node exited %d times, want once", old.exits.Load())
+		}
+		w.mustAgree()
+	})
+}
+
+func TestSimulation_nodeWithoutAVoteIsNeverElected(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.configure = func(c *cluster.Config) { c.Timing.Promote = time.Hour }
+		w.three()
+		learner := w.addMachine()
+		w.start(learner)
+		w.mustServe(10*time.Second, learner)
+		time.Sleep(time.Second)
+		learner.node().Campaign()
+		if eventually(3*time.Second, func() bool { return w.leader() == learner }) {
+			w.t.Error("the node without a vote leads")
+		}
+		w.mustServe(5*time.Second, w.all()...)
+	})
+}
+
+func TestSimulation_followerWithAFullDiskSurvivesAMembershipChange(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		_, full, _ := w.three()
+		w.faults.add(fullDisk(full))
+		w.start(w.addMachine())
+		time.Sleep(5 * time.Second)
+		if full.exits.Load() != 0 {
+			w.t.Error("the follower exited")
+		}
+	})
+}
+
+func fullDisk(m *machine) fault {
+	return fault{write: func(p *process, op string, write func() error) error {
+		if p.machine == m && op == storage.OpStoreLogs {
+			return &fs.PathError{Op: "write", Err: syscall.ENOSPC}
+		}
+		return write()
+	}}
+}
+
 // raft would keep a configuration that it could not store (raft issue 726).
 func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, _ := w.three()
 		n := leader.node()
-		w.faults.addFor(10*time.Millisecond, fault{write: func(p *process, op string, write func() error) error {
-			if p.machine == leader && op == storage.OpStoreLogs {
-				return &fs.PathError{Op: "write", Err: syscall.ENOSPC}
-			}
-			return write()
-		}})
+		w.faults.addFor(10*time.Millisecond, fullDisk(leader))
 		n.Raft().AddNonvoter("stranger.1", "stranger.1@127.0.0.1:1", 0, 0)
 		w.mustServe(10*time.Second, second)
 		w.mustAgree()
@@ -249,12 +345,7 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 		w.await("the new node votes", 10*time.Second, func() bool { return voters(second) == 4 && voters(added) == 4 })
 		w.mustServe(time.Second, second, added)
 
-		w.faults.add(fault{request: func(m message, send func() error) error {
-			if m.from == leader.name && m.to == second.name && !m.isHeartbeat() {
-				return errDropped
-			}
-			return send()
-		}})
+		w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to == second.name }))
 		w.clients.requests.Go(func() { w.write(leader) })
 		w.await("the new node is ahead", time.Second, func() bool { return added.node().Raft().LastIndex() > second.node().Raft().LastIndex() })
 		w.kill(leader)

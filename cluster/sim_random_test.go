@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,8 +41,9 @@ func TestSimulation_randomFaults(t *testing.T) {
 func runRandomFaults(w *world, plan *dice) {
 	size := pick(plan, []int{3, 3, 5})
 	trailing := pick(plan, []uint64{0, 0, 8, 32})
+	var calm atomic.Bool
 	w.configure = func(c *cluster.Config) {
-		if trailing > 0 { // Followers then need snapshots.
+		if trailing > 0 && !calm.Load() { // Followers then need snapshots.
 			c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = trailing, trailing, 300*time.Millisecond
 		}
 	}
@@ -71,6 +73,8 @@ func runRandomFaults(w *world, plan *dice) {
 	}
 	<-ctx.Done()
 	w.faults.clear()
+	calm.Store(true)
+	stopSnapshots(w)
 	stopped := time.Now()
 	actors.Wait()
 
@@ -88,6 +92,17 @@ func runRandomFaults(w *world, plan *dice) {
 		w.retire(m)
 	}
 	w.mustAgree()
+}
+
+// stopSnapshots keeps a new snapshot from freeing a follower that is stuck. A real node may take none for hours.
+func stopSnapshots(w *world) {
+	for _, m := range w.all() {
+		if n := m.node(); n != nil {
+			config := n.Raft().ReloadableConfig()
+			config.SnapshotThreshold = 1 << 20
+			must(n.Raft().ReloadConfig(config))
+		}
+	}
 }
 
 func runClients(ctx context.Context, w *world) {

@@ -219,9 +219,9 @@ func (w *world) start(m *machine) {
 		if p.killed.Load() {
 			return
 		}
-		m.exits.Add(1)
-		if code != cluster.ExitStalled {
-			w.violate("%s exits with status %d", m.name, code)
+		// A stuck transfer and a stale log need a restart. Both are rare, and the restart cures them.
+		if exits := m.exits.Add(1); code != cluster.ExitStalled || exits > 2 {
+			w.violate("exit %d of %s has status %d", exits, m.name, code)
 		}
 		w.crash(p)
 	}

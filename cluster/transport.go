@@ -33,7 +33,9 @@ func newTransport(n *Node) *transport {
 	if n.intercept != nil {
 		network = n.intercept(network)
 	}
-	fixed := raftfix.NewTransport(network)
+	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
+		n.fail(ExitStalled, "the log contradicts the snapshot that was installed; the next start repairs it")
+	})
 	hush := newHush(n.stopped)
 	return &transport{
 		Transport: fixed,

@@ -1,6 +1,11 @@
 package raftfix
 
-import "github.com/hashicorp/raft"
+import (
+	"errors"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
 
 // admitCandidate lets raft consider a candidate that has no vote in this node's configuration (possibly raft issue 472).
 //
@@ -14,10 +19,7 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 	case *raft.RequestPreVoteRequest:
 		header = &args.RPCHeader
 	case *raft.RequestVoteRequest:
-		// A late TimeoutNow makes even a node without a vote a candidate (raft issue 727), so those keep the check.
-		if !args.LeadershipTransfer {
-			header = &args.RPCHeader
-		}
+		header = &args.RPCHeader
 	}
 	r := t.raft.Load()
 	if header == nil || r == nil {
@@ -29,4 +31,16 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 			return
 		}
 	}
+}
+
+var errNoVote = errors.New("this node has no vote")
+
+// checkVoter keeps a node without a vote from asking for votes, which the other nodes no longer check. A late TimeoutNow makes
+// even such a node a candidate (raft issue 727).
+func (t *Transport) checkVoter(header raft.RPCHeader) error {
+	isSelf := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) == string(header.ID) }
+	if r := t.raft.Load(); r == nil || !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, isSelf) {
+		return errNoVote
+	}
+	return nil
 }

@@ -6,17 +6,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// GuardConfigurations returns a store that calls onLost when the write of a configuration entry fails (raft issue 726).
-// onLost must stop the node.
+// GuardConfigurations returns a store that calls onLost when a leader fails to write a configuration entry (raft issue
+// 726). onLost must stop the node.
 //
 // A leader adopts a new configuration even if it could not store it, and would count votes by a configuration that no log has.
-func GuardConfigurations(store raft.LogStore, onLost func(error)) raft.LogStore {
-	return guardedLog{LogStore: store, onLost: onLost}
+func (t *Transport) GuardConfigurations(store raft.LogStore, onLost func(error)) raft.LogStore {
+	return guardedLog{LogStore: store, transport: t, onLost: onLost}
 }
 
 type guardedLog struct {
 	raft.LogStore
-	onLost func(error)
+	transport *Transport
+	onLost    func(error)
 }
 
 // StoreLog implements raft.LogStore.
@@ -25,7 +26,10 @@ func (l guardedLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.L
 // StoreLogs implements raft.LogStore.
 func (l guardedLog) StoreLogs(logs []*raft.Log) error {
 	err := l.LogStore.StoreLogs(logs)
-	if err != nil && slices.ContainsFunc(logs, func(log *raft.Log) bool { return log.Type == raft.LogConfiguration }) {
+	if err == nil || !slices.ContainsFunc(logs, func(log *raft.Log) bool { return log.Type == raft.LogConfiguration }) {
+		return err
+	}
+	if r := l.transport.raft.Load(); r != nil && r.State() == raft.Leader {
 		l.onLost(err)
 	}
 	return err

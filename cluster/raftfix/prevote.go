@@ -11,7 +11,7 @@ import (
 // raft grants a pre-vote even while the election that it voted in is still open. On slow disks a candidate needs longer for its
 // own vote than its followers wait, so they start rival elections, and the vote splits again and again.
 func (t *Transport) handlePreVote(rpc raft.RPC) {
-	response := t.call(rpc.Command)
+	response := t.call(rpc)
 	result, ok := response.Response.(*raft.RequestPreVoteResponse)
 	if r, voted := t.raft.Load(), t.voted.Load(); ok && r != nil && voted != nil {
 		// Half of the timeout has passed for certain before a candidate of that election tries again on a fast disk.

@@ -20,6 +20,9 @@ const (
 func (t *Transport) RequestVote(
 	id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
+	if err := t.checkVoter(args.RPCHeader); err != nil {
+		return err
+	}
 	return redial(func() error { return t.Network.RequestVote(id, to, args, resp) })
 }
 
@@ -27,6 +30,9 @@ func (t *Transport) RequestVote(
 func (t *Transport) RequestPreVote(
 	id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
+	if err := t.checkVoter(args.RPCHeader); err != nil {
+		return err
+	}
 	return redial(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
 }
 

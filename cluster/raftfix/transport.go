@@ -19,6 +19,8 @@ type Network interface {
 // Transport applies the workarounds to the requests that a node sends and receives.
 type Transport struct {
 	Network
+	logs       raft.LogStore
+	onStaleLog func()
 
 	raft      atomic.Pointer[raft.Raft] // nil until Attach
 	voted     atomic.Pointer[time.Time] // when this node last stored a vote
@@ -27,10 +29,11 @@ type Transport struct {
 	closeOnce sync.Once
 }
 
-// NewTransport wraps a network. The caller must call Attach after raft.NewRaft, and Close at the end.
-func NewTransport(network Network) *Transport {
+// NewTransport wraps a network. The caller must call Attach after raft.NewRaft, and Close at the end. onStaleLog must restart
+// the node.
+func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Transport {
 	// The buffer holds a heartbeat while the main loop is busy, see handleHeartbeat.
-	t := &Transport{Network: network, requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
+	t := &Transport{Network: network, logs: logs, onStaleLog: onStaleLog, requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
 	go t.receive()
 	return t
 }
@@ -56,7 +59,10 @@ func (t *Transport) receive() {
 		select {
 		case rpc := <-incoming:
 			t.admitCandidate(rpc)
-			switch rpc.Command.(type) {
+			switch args := rpc.Command.(type) {
+			case *raft.AppendEntriesRequest:
+				t.skipApplied(args)
+				t.deliver(rpc)
 			case *raft.RequestPreVoteRequest:
 				t.handlePreVote(rpc)
 			case *raft.InstallSnapshotRequest:
@@ -77,10 +83,11 @@ func (t *Transport) deliver(rpc raft.RPC) {
 	}
 }
 
-// call delivers a request and waits for raft's response.
-func (t *Transport) call(request any) raft.RPCResponse {
+// call delivers a request and returns raft's response, instead of sending it.
+func (t *Transport) call(rpc raft.RPC) raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
-	t.deliver(raft.RPC{Command: request, RespChan: responses})
+	rpc.RespChan = responses
+	t.deliver(rpc)
 	select {
 	case response := <-responses:
 		return response
