@@ -39,12 +39,20 @@ type header [headerSize]byte
 
 // Box encrypts and authenticates bytes for one purpose and identity (AES-256-GCM). What one Box seals, another opens only
 // if it has the same purpose and identity and a ring that holds the key. Safe for concurrent use. A Box lives as long as
-// its owner: it draws a random salt when it is made, and remembers the keys it derived.
+// its owner: it draws a random salt when it is made, and remembers the keys it derived. It follows Keyring.Replace.
 type Box struct {
-	active  keyID
-	keys    map[keyID][]byte // derived for this purpose and identity
+	roots   *atomic.Pointer[rootKeys] // of the ring
+	info    string                    // purpose and identity
+	limit   int64                     // messages per salt
+	derived atomic.Pointer[boxKeys]
+}
+
+// boxKeys is everything that a Box has derived from one set of root keys. It is replaced as a whole, so that a key
+// that has left the ring does not live on in the cache.
+type boxKeys struct {
+	from    *rootKeys
+	keys    map[keyID][]byte
 	sealing atomic.Pointer[sealer]
-	limit   int64 // messages per salt
 
 	mu      sync.RWMutex
 	openers map[header]cipher.AEAD // keys of messages that were authentic; guarded by mu
@@ -61,25 +69,38 @@ type sealer struct {
 // into the derived key.
 func (k *Keyring) Box(purpose string, aad ...string) *Box {
 	info := string(joinParts(append([]string{"domicile box", purpose}, aad...)...))
-	b := &Box{
-		active:  k.active,
-		keys:    make(map[keyID][]byte, len(k.keys)),
-		limit:   saltMessages,
-		openers: map[header]cipher.AEAD{},
-	}
-	for id, key := range k.keys {
-		b.keys[id] = expand(key[:], info, keySize)
-	}
-	b.sealing.Store(b.newSealer(boxFormat))
+	b := &Box{roots: k.roots, info: info, limit: saltMessages}
+	b.rederive()
 	return b
+}
+
+// current returns the keys that belong to the ring's current root keys. It takes no lock.
+func (b *Box) current() *boxKeys {
+	if k := b.derived.Load(); k.from == b.roots.Load() {
+		return k
+	}
+	return b.rederive()
+}
+
+// rederive may race with itself. If a stale result is stored last, the next call of current replaces it.
+func (b *Box) rederive() *boxKeys {
+	roots := b.roots.Load()
+	k := &boxKeys{from: roots, keys: make(map[keyID][]byte, len(roots.keys)), openers: map[header]cipher.AEAD{}}
+	for id, key := range roots.keys {
+		k.keys[id] = expand(key[:], b.info, keySize)
+	}
+	k.sealing.Store(k.newSealer(boxFormat))
+	b.derived.Store(k)
+	return k
 }
 
 // Seal appends the sealed plaintext to dst and returns the longer slice. It allocates only if dst lacks room for
 // len(plaintext) + Overhead bytes. aad is not stored: Open must be given the same. dst and plaintext must not overlap.
 func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
-	s := b.sealing.Load()
+	k := b.current()
+	s := k.sealing.Load()
 	if s.used.Add(1) > b.limit {
-		s = b.renew(s)
+		s = k.renew(s)
 	}
 	dst = slices.Grow(dst, len(plaintext)+Overhead)
 	dst = append(dst, s.header[:]...)
@@ -93,7 +114,8 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 // therefore has its own key and needs no nonce. It costs two derivations.
 func (b *Box) SealSame(dst, plaintext, aad []byte) []byte {
 	info := joinParts("domicile salt", string(aad), string(plaintext))
-	s := b.sealerOf(boxFormat, expand(b.keys[b.active], string(info), saltSize))
+	k := b.current()
+	s := k.sealerOf(boxFormat, expand(k.keys[k.from.active], string(info), saltSize))
 	var nonce [nonceSize]byte
 	return s.aead.Seal(append(append(dst, s.header[:]...), nonce[:]...), nonce[:], plaintext, aad)
 }
@@ -108,11 +130,12 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	if len(rest) < nonceSize+tagSize {
 		return nil, fmt.Errorf("%w: too short", ErrNotAuthentic)
 	}
-	b.mu.RLock()
-	aead, known := b.openers[head]
-	b.mu.RUnlock()
+	k := b.current()
+	k.mu.RLock()
+	aead, known := k.openers[head]
+	k.mu.RUnlock()
 	if !known {
-		aead, err = b.derive(id, head)
+		aead, err = k.derive(id, head)
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +145,7 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 		return nil, ErrNotAuthentic
 	}
 	if !known {
-		b.remember(head, aead)
+		k.remember(head, aead)
 	}
 	return plaintext, nil
 }
@@ -134,29 +157,29 @@ func (b *Box) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "[box]") }
 func (b *Box) LogValue() slog.Value { return slog.StringValue("[box]") }
 
 // renew replaces an exhausted sealer. If several callers race, one wins and the others use its salt.
-func (b *Box) renew(worn *sealer) *sealer {
-	fresh := b.newSealer(boxFormat)
-	if b.sealing.CompareAndSwap(worn, fresh) {
+func (k *boxKeys) renew(worn *sealer) *sealer {
+	fresh := k.newSealer(boxFormat)
+	if k.sealing.CompareAndSwap(worn, fresh) {
 		fresh.used.Add(1)
 		return fresh
 	}
-	s := b.sealing.Load()
+	s := k.sealing.Load()
 	s.used.Add(1)
 	return s
 }
 
-func (b *Box) newSealer(format byte) *sealer {
+func (k *boxKeys) newSealer(format byte) *sealer {
 	var salt [saltSize]byte
 	_, _ = rand.Read(salt[:])
-	return b.sealerOf(format, salt[:])
+	return k.sealerOf(format, salt[:])
 }
 
-func (b *Box) sealerOf(format byte, salt []byte) *sealer {
+func (k *boxKeys) sealerOf(format byte, salt []byte) *sealer {
 	s := &sealer{}
 	s.header[0] = format
-	copy(s.header[1:], b.active[:])
-	copy(s.header[1+len(b.active):], salt)
-	aead, err := b.derive(b.active, s.header)
+	copy(s.header[1:], k.from.active[:])
+	copy(s.header[1+len(k.from.active):], salt)
+	aead, err := k.derive(k.from.active, s.header)
 	if err != nil {
 		panic(err) // the active key is always in the ring
 	}
@@ -165,8 +188,8 @@ func (b *Box) sealerOf(format byte, salt []byte) *sealer {
 }
 
 // derive makes the cipher for a header. The whole header enters the derivation, so none of it can be altered.
-func (b *Box) derive(id keyID, head header) (cipher.AEAD, error) {
-	key, ok := b.keys[id]
+func (k *boxKeys) derive(id keyID, head header) (cipher.AEAD, error) {
+	key, ok := k.keys[id]
 	if !ok {
 		return nil, fmt.Errorf("%w: %s", ErrUnknownKey, id)
 	}
@@ -182,16 +205,16 @@ func (b *Box) derive(id keyID, head header) (cipher.AEAD, error) {
 }
 
 // remember caches a derived key only after its message was authenticated, so that forged salts cannot evict good keys.
-func (b *Box) remember(head header, aead cipher.AEAD) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for old := range b.openers {
-		if len(b.openers) < maxOpeners {
+func (k *boxKeys) remember(head header, aead cipher.AEAD) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for old := range k.openers {
+		if len(k.openers) < maxOpeners {
 			break
 		}
-		delete(b.openers, old) // map order is random enough: a key that is missed is derived again
+		delete(k.openers, old) // map order is random enough: a key that is missed is derived again
 	}
-	b.openers[head] = aead
+	k.openers[head] = aead
 }
 
 // splitHeader takes sealed data apart without any key.

@@ -60,8 +60,8 @@ func TestBox_refusesEveryAlteredByte(t *testing.T) {
 			t.Errorf("byte %d altered: opened", i)
 		}
 	}
-	if len(box.openers) != 0 {
-		t.Errorf("remembers %d keys of messages that were not authentic", len(box.openers))
+	if len(box.current().openers) != 0 {
+		t.Errorf("remembers %d keys of messages that were not authentic", len(box.current().openers))
 	}
 }
 
@@ -105,8 +105,8 @@ func TestBox_boundsItsMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(box.openers) != maxOpeners {
-		t.Errorf("remembers %d keys, want %d", len(box.openers), maxOpeners)
+	if len(box.current().openers) != maxOpeners {
+		t.Errorf("remembers %d keys, want %d", len(box.current().openers), maxOpeners)
 	}
 }
 

@@ -12,7 +12,10 @@ import (
 var ErrPublicKey = errors.New("not the public key of a cluster")
 
 // PublicKey returns the X25519 key with which other clusters encrypt for this one. It follows from the active root key.
-func (k *Keyring) PublicKey(id Identity) string { return publicOf(exchangeKey(k.keys[k.active], id)) }
+func (k *Keyring) PublicKey(id Identity) string {
+	roots := k.roots.Load()
+	return publicOf(exchangeKey(roots.keys[roots.active], id))
+}
 
 // Shared returns the Box that this cluster shares with one other; a person who carries messages between them cannot open it. own is a
 // PublicKey of this cluster, which may be from before a rotation. Errors: ErrUnknownKey, ErrPublicKey.
@@ -22,7 +25,7 @@ func (k *Keyring) Shared(id Identity, own, other string) (*Box, error) {
 	if malformed != nil || err != nil {
 		return nil, ErrPublicKey
 	}
-	for _, root := range k.keys {
+	for _, root := range k.roots.Load().keys {
 		private := exchangeKey(root, id)
 		if publicOf(private) != own {
 			continue

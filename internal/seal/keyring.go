@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"domicile/internal/textfile"
 )
@@ -38,12 +39,17 @@ type keyID [4]byte
 
 func (id keyID) String() string { return hex.EncodeToString(id[:]) }
 
-// Keyring holds the root keys of a region: one active key that seals, and older ones that still open. It is immutable
-// and safe for concurrent use. No root key ever encrypts anything itself: each purpose has its own derived key.
+// Keyring holds the root keys of a region: one active key that seals, and older ones that still open. Only Replace
+// changes it. It is safe for concurrent use. No root key ever encrypts anything itself: each purpose has its own derived key.
 type Keyring struct {
+	roots *atomic.Pointer[rootKeys] // shared with every Box of the ring
+	rows  *Box                      // seals Secrets; see Seal
+}
+
+// rootKeys is the content of a Keyring at one time. It is immutable.
+type rootKeys struct {
 	active keyID
 	keys   map[keyID][keySize]byte
-	rows   *Box // seals Secrets; see Seal
 }
 
 // keyringFile is the file format: {"active":"1f3c5a77","keys":{"1f3c5a77":"<32 bytes in base64>"}}.
@@ -53,15 +59,30 @@ type keyringFile struct {
 }
 
 // GenerateKeyring makes a ring of one random key.
-func GenerateKeyring() *Keyring { return new(Keyring).Rotate() }
+func GenerateKeyring() *Keyring { return withNewKey(map[keyID][keySize]byte{}) }
 
-// Rotate returns a ring with a new active key and all keys of k. While nodes restart one by one, distribute the new
-// ring with the old key still active first (see Activate): a node that lacks a key cannot open what others seal with it.
-func (k *Keyring) Rotate() *Keyring {
-	keys := maps.Clone(k.keys)
-	if keys == nil {
-		keys = map[keyID][keySize]byte{}
-	}
+// Replace gives k the keys of next. Every Box of k uses them from its next call on; a stream that has begun keeps its key.
+// The caller must make sure that nothing still needs a key that next lacks.
+func (k *Keyring) Replace(next *Keyring) { k.roots.Store(next.roots.Load()) }
+
+// Clone returns a ring with the current keys of k. It does not follow a later Replace of k.
+func (k *Keyring) Clone() *Keyring {
+	roots := k.roots.Load()
+	return newKeyring(roots.active, roots.keys)
+}
+
+// Equal reports whether two rings have the same keys, and the same active one.
+func (k *Keyring) Equal(other *Keyring) bool {
+	a, b := k.roots.Load(), other.roots.Load()
+	return a.active == b.active && maps.Equal(a.keys, b.keys)
+}
+
+// Rotate returns a ring with a new active key and all keys of k. Distribute the new ring with the old key still
+// active first (see Activate): a node that lacks a key cannot open what others seal with it.
+func (k *Keyring) Rotate() *Keyring { return withNewKey(maps.Clone(k.roots.Load().keys)) }
+
+// withNewKey adds a random key to keys, and returns a ring in which it is active.
+func withNewKey(keys map[keyID][keySize]byte) *Keyring {
 	for {
 		var key [keySize]byte
 		_, _ = rand.Read(key[:])
@@ -76,9 +97,10 @@ func (k *Keyring) Rotate() *Keyring {
 
 // Activate returns a ring with the same keys that seals with the key of the given id.
 func (k *Keyring) Activate(id string) (*Keyring, error) {
-	for known := range k.keys {
+	keys := k.roots.Load().keys
+	for known := range keys {
 		if known.String() == id {
-			return newKeyring(known, k.keys), nil
+			return newKeyring(known, keys), nil
 		}
 	}
 	return nil, fmt.Errorf("activate key %q: not in the ring", id)
@@ -86,17 +108,18 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 
 // Without returns a ring that lacks the key of the given id, which must not be the active one.
 func (k *Keyring) Without(id string) (*Keyring, error) {
-	keys := maps.Clone(k.keys)
-	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != k.active })
-	if len(keys) == len(k.keys) {
+	roots := k.roots.Load()
+	keys := maps.Clone(roots.keys)
+	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
+	if len(keys) == len(roots.keys) {
 		return nil, fmt.Errorf("remove key %q: it is active, or not in the ring", id)
 	}
-	return newKeyring(k.active, keys), nil
+	return newKeyring(roots.active, keys), nil
 }
 
 // IDs lists the ids of all keys.
 func (k *Keyring) IDs() (ids []string) {
-	for id := range k.keys {
+	for id := range k.roots.Load().keys {
 		ids = append(ids, id.String())
 	}
 	slices.Sort(ids)
@@ -104,7 +127,7 @@ func (k *Keyring) IDs() (ids []string) {
 }
 
 // ActiveID returns the id of the key that seals, 8 hex digits.
-func (k *Keyring) ActiveID() string { return k.active.String() }
+func (k *Keyring) ActiveID() string { return k.roots.Load().active.String() }
 
 // ParseKeyring reads what Encode wrote. It refuses unknown fields, anything after the object, an active key that is
 // missing, keys that are not 32 bytes of base64, and an id that does not belong to its key. Errors name ids, not keys.
@@ -157,8 +180,9 @@ func LoadKeyring(path string) (*Keyring, error) {
 
 // Encode writes the ring as ParseKeyring reads it: the keys in clear text. Write it to a file of mode 0600, nowhere else.
 func (k *Keyring) Encode() []byte {
-	file := keyringFile{Active: k.active.String(), Keys: make(map[string]string, len(k.keys))}
-	for id, key := range k.keys {
+	roots := k.roots.Load()
+	file := keyringFile{Active: roots.active.String(), Keys: make(map[string]string, len(roots.keys))}
+	for id, key := range roots.keys {
 		file.Keys[id.String()] = base64.StdEncoding.EncodeToString(key[:])
 	}
 	raw, err := json.MarshalIndent(file, "", "  ")
@@ -171,14 +195,16 @@ func (k *Keyring) Encode() []byte {
 // Format writes only the active key's id and the number of keys, for every verb. Like LogValue it has no pointer receiver,
 // so that a copied ring hides its keys too.
 func (k Keyring) Format(f fmt.State, _ rune) {
-	fmt.Fprintf(f, "[key ring: active %s of %d]", k.active, len(k.keys))
+	roots := k.roots.Load()
+	fmt.Fprintf(f, "[key ring: active %s of %d]", roots.active, len(roots.keys))
 }
 
 // LogValue logs what Format writes.
 func (k Keyring) LogValue() slog.Value { return slog.StringValue(fmt.Sprint(k)) }
 
 func newKeyring(active keyID, keys map[keyID][keySize]byte) *Keyring {
-	k := &Keyring{active: active, keys: keys}
+	k := &Keyring{roots: new(atomic.Pointer[rootKeys])}
+	k.roots.Store(&rootKeys{active: active, keys: keys})
 	k.rows = k.Box("row")
 	return k
 }

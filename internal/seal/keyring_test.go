@@ -65,7 +65,7 @@ func TestParseKeyring_strict(t *testing.T) {
 	ring := GenerateKeyring()
 	good := string(ring.Encode())
 	id := ring.ActiveID()
-	key := ring.keys[ring.active]
+	key := ring.roots.Load().keys[ring.roots.Load().active]
 	text := base64.StdEncoding.EncodeToString(key[:])
 	tests := map[string]string{
 		"empty":             "",

@@ -59,7 +59,7 @@ func TestSecret_neverPrints(t *testing.T) {
 func TestKeys_neverPrint(t *testing.T) {
 	ring := GenerateKeyring()
 	var key [keySize]byte
-	for _, k := range ring.keys {
+	for _, k := range ring.roots.Load().keys {
 		key = k
 	}
 	dir := t.TempDir()

@@ -22,7 +22,7 @@ var errClosed = errors.New("write to a closed sealed stream")
 // not close w; a stream that was not closed does not open to its end. aad is not stored: NewReader must be given the same.
 // Not safe for concurrent use.
 func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
-	s := b.newSealer(streamFormat)
+	s := b.current().newSealer(streamFormat)
 	if _, err := w.Write(s.header[:]); err != nil {
 		return nil, fmt.Errorf("write sealed stream: %w", err)
 	}
@@ -49,7 +49,7 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read sealed stream: %w", err)
 	}
-	aead, err := b.derive(id, head)
+	aead, err := b.current().derive(id, head)
 	if err != nil {
 		return nil, fmt.Errorf("read sealed stream: %w", err)
 	}

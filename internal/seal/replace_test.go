@@ -1,0 +1,95 @@
+package seal
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"sync"
+	"testing"
+)
+
+func TestReplace_everyDerivedKeyFollows(t *testing.T) {
+	ring := GenerateKeyring()
+	box, clone, first := ring.Box("cookie"), ring.Clone(), ring.ActiveID()
+	id, place := Identity{Region: "eu", Cluster: "c"}, Place{Region: "eu", Cluster: "c", Row: "r", Field: "f"}
+	old, public := box.Seal(nil, []byte("old"), nil), ring.PublicKey(id)
+
+	next := ring.Rotate()
+	ring.Replace(next)
+	var stream bytes.Buffer
+	if _, err := box.NewWriter(&stream, nil); err != nil {
+		t.Fatal(err)
+	}
+	row, err := ring.Seal(place, NewSecret("secret"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, got := range map[string]string{
+		"Seal":         Sealed(box.Seal(nil, nil, nil)).KeyID(),
+		"SealSame":     Sealed(box.SealSame(nil, nil, nil)).KeyID(),
+		"NewWriter":    StreamKeyID(&stream),
+		"Keyring.Seal": row.KeyID(),
+	} {
+		if got != next.ActiveID() {
+			t.Errorf("%s used key %s, want %s", name, got, next.ActiveID())
+		}
+	}
+	if ring.PublicKey(id) == public {
+		t.Error("the public key did not change")
+	}
+	if !ring.Equal(next) || ring.Equal(clone) || clone.ActiveID() != first {
+		t.Errorf("ring is %v and its clone %v, want %v and active key %s", ring, clone, next, first)
+	}
+
+	// This also puts the old key into the cache, where it must not outlive its removal.
+	if _, err := box.Open(nil, old, nil); err != nil {
+		t.Errorf("open with the older key: %v", err)
+	}
+	without, err := ring.Without(first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ring.Replace(without)
+	if _, err := box.Open(nil, old, nil); !errors.Is(err, ErrUnknownKey) {
+		t.Errorf("open with a removed key: got %v, want ErrUnknownKey", err)
+	}
+}
+
+func TestReplace_whileSealing(t *testing.T) {
+	ring := GenerateKeyring()
+	box := ring.Box("log")
+	var stream bytes.Buffer
+	w, err := box.NewWriter(&stream, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var users sync.WaitGroup
+	for range 4 {
+		users.Go(func() {
+			for range 2000 {
+				if _, err := box.Open(nil, box.Seal(nil, []byte("entry"), nil), nil); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	for range 50 {
+		ring.Replace(ring.Rotate())
+		_, _ = w.Write(make([]byte, chunkSize/8))
+	}
+	users.Wait()
+	if got := Sealed(box.Seal(nil, nil, nil)).KeyID(); got != ring.ActiveID() {
+		t.Errorf("the box ended with key %s, want %s", got, ring.ActiveID())
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	r, err := box.NewReader(&stream, nil)
+	if err == nil {
+		_, err = io.Copy(io.Discard, r)
+	}
+	if err != nil {
+		t.Errorf("a stream that began before the rotations: %v", err)
+	}
+}
