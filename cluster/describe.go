@@ -49,4 +49,4 @@ func (n *Node) Sign(text []byte) ([]byte, error) {
 }
 
 // Resealed reports whether this node's log and snapshots need no key but the active one.
-func (n *Node) Resealed() bool { return n.storage.Resealed }
+func (n *Node) Resealed() bool { return n.storage.Resealed() }

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"golang.org/x/sys/unix"
 )
 
@@ -23,7 +22,7 @@ var ErrLow = errors.New("storage_low")
 type survey struct {
 	set     Settings
 	dir     string
-	bolt    *raftboltdb.BoltStore
+	bolt    *logFile
 	metrics *metrics
 	logger  *slog.Logger
 
@@ -35,7 +34,7 @@ type survey struct {
 type lowSpace struct{ free, limit uint64 }
 
 // startSurvey measures once, then in the background until Close.
-func startSurvey(config Config, bolt *raftboltdb.BoltStore, metrics *metrics) *survey {
+func startSurvey(config Config, bolt *logFile, metrics *metrics) *survey {
 	ctx, stop := context.WithCancel(context.Background())
 	s := &survey{set: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop}
 	s.measure()
@@ -84,7 +83,7 @@ func (s *survey) measure() {
 		return
 	}
 	s.metrics.diskFreeBytes.Set(float64(free))
-	limit := min(s.set.minFree, total/100*s.set.minFreePercent)
+	limit := s.set.Reserve(total)
 	s.metrics.diskLimit.Set(float64(limit))
 	was := s.low.Load() != nil
 	if free >= limit {
@@ -98,6 +97,19 @@ func (s *survey) measure() {
 	if !was {
 		s.logger.Error("the disk is nearly full: writes are refused", "free_bytes", free, "limit_bytes", limit)
 	}
+}
+
+// Reserve returns how many bytes of a disk must be free for writes to go on.
+func (s Settings) Reserve(total uint64) uint64 { return min(s.minFree, total/100*s.minFreePercent) }
+
+// checkRoom returns an error if writing size more bytes would make the disk nearly full. All nodes reseal their disks at the
+// same time, so that would stop the writes of the whole region.
+func (s Settings) checkRoom(dir string, size int64) error {
+	free, total, err := s.DiskSpace(dir)
+	if need := s.Reserve(total) + uint64(max(size, 0)); err == nil && free < need {
+		return fmt.Errorf("it needs %d MiB free on the disk of %s: make room or enlarge the disk", need>>20+1, dir)
+	}
+	return nil // the survey reports a disk that cannot be measured
 }
 
 // diskSpace returns the bytes that this process may still use on dir's disk, and the disk's size.

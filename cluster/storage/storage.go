@@ -35,10 +35,10 @@ type Storage struct {
 	Logs      raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
-	Resealed  bool // nothing of it needs another key than the active one
 
 	lock     *os.File
-	bolt     *raftboltdb.BoltStore
+	bolt     *logFile
+	resealer *resealer
 	watchdog *watchdog
 	survey   *survey
 	tally    *logTally
@@ -91,7 +91,7 @@ type Config struct {
 	Dir      string // the data directory
 	Keyring  *seal.Keyring
 	Identity seal.Identity
-	Reseal   bool // what is sealed with other keys than the active one is written anew
+	Reseal   bool // rewrite what is sealed with other keys than the active one, also after Keyring.Replace
 
 	// Restore is given the newest snapshot, if there is one, while Open reads it. What it made is of use only if Open succeeds.
 	Restore func(io.Reader) error
@@ -125,25 +125,33 @@ func Open(config Config) (*Storage, error) {
 		return nil, fmt.Errorf("open storage: %w", err)
 	}
 	s := &Storage{lock: lock, tally: new(logTally), metrics: newMetrics()}
-	if err := s.open(config); err != nil {
+	nodeRing := config.Keyring
+	config.Keyring = nodeRing.Clone() // see resealer
+	snapshots, err := s.open(config)
+	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.closeFiles()))
 	}
 	s.watchdog = startWatchdog(config, s.metrics)
 	s.survey = startSurvey(config, s.bolt, s.metrics)
-	watched := newWatchedStore(newSealedLog(s.bolt, config.Keyring, config.Identity, s.tally, s.metrics), s.bolt, s.watchdog, config)
+	log := newSealedLog(s.bolt, config.Keyring, config.Identity, s.tally, s.metrics)
+	s.resealer = &resealer{config: config, nodeRing: nodeRing, file: s.bolt, log: log, snapshots: snapshots}
+	watched := newWatchedStore(log, s.bolt, s.watchdog, config)
 	s.Stable = watched
 	s.Logs, err = raft.NewLogCache(cachedEntries, watched)
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.Close()))
 	}
+	if config.Reseal {
+		s.resealer.start(watched)
+	}
 	return s, nil
 }
 
 // open opens the files, makes them fit each other, and refuses what is not ours.
-func (s *Storage) open(config Config) error {
+func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 	snapshots, err := openSnapshots(config, s.tally, s.metrics)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	s.Snapshots = snapshots
 	restore := config.Restore
@@ -152,36 +160,22 @@ func (s *Storage) open(config Config) error {
 	}
 	newest, err := snapshots.readNewest(restore)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s.bolt, err = openBolt(config.Settings, config.Dir, config.Logger)
+	s.bolt, err = openLogFile(config)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := syncDirectory(config.Dir); err != nil { // a vote must not vanish with the name of its file
-		return err
+		return nil, err
 	}
-	if err := repairLog(s.bolt, newest, config.Logger); err != nil || !config.Reseal {
-		return err
-	}
-	rewritten, err := s.reseal(config, snapshots)
-	if s.Resealed = err == nil; err != nil {
-		config.Logger.Warn("the disk could not be sealed with the active key, and may need older ones until the next start", "error", err)
-	}
-	if !rewritten {
-		return nil
-	}
-	if err := s.bolt.Close(); err != nil {
-		return err
-	}
-	config.Settings.compactFree, config.Settings.compactRatio = 0, 0 // free pages still have the old entries
-	s.bolt, err = openBolt(config.Settings, config.Dir, config.Logger)
-	return err
+	return snapshots, repairLog(s.bolt, newest, config.Logger)
 }
 
 // Close, to be called once, ends the watchdog and closes the files. It waits for calls that are under way, so it hangs if
 // the disk does.
 func (s *Storage) Close() error {
+	s.resealer.Close()
 	s.watchdog.Close()
 	s.survey.Close()
 	if err := s.closeFiles(); err != nil {
@@ -207,6 +201,12 @@ func (s *Storage) Healthy() error {
 	}
 	return s.survey.Healthy()
 }
+
+// Resealed reports whether the log and the snapshots need no key but the ring's active one. It never waits.
+func (s *Storage) Resealed() bool { return s.resealer.resealed() }
+
+// Low reports whether the disk is nearly full, also while it is stalled. It never waits.
+func (s *Storage) Low() bool { return s.survey.Healthy() != nil }
 
 // Beyond returns a position after everything that was ever written here: the index after the last entry and the newest
 // snapshot, and a term in which nobody has voted. In an empty directory both are 1.

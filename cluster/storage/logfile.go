@@ -1,0 +1,175 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+)
+
+// logFile is raft.db. It passes calls on to the open file, and lets a logCopy take that file's place while raft runs.
+type logFile struct {
+	mu       sync.RWMutex          // calls hold it for reading, a replacement for writing
+	store    *raftboltdb.BoltStore // guarded by mu
+	replaced chan struct{}         // closed and renewed with store; guarded by mu
+
+	journal *journal
+}
+
+// openLogFile opens raft.db, or creates it.
+func openLogFile(config Config) (*logFile, error) {
+	keys, err := stableKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
+	if err != nil {
+		return nil, err
+	}
+	store, err := openBolt(config.Settings, config.Dir, config.Logger)
+	if err != nil {
+		return nil, err
+	}
+	return &logFile{store: store, replaced: make(chan struct{}), journal: &journal{keys: keys}}, nil
+}
+
+// stableKeys lists the keys of the stable store in a closed file. raft-boltdb has no method for it, and a copy must not
+// lose a key that this process has never written.
+func stableKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
+	keys := make(map[string]bool)
+	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
+		return keys, nil
+	}
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return nil, inUse(path, lockTimeout)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", path, err)
+	}
+	err = db.View(func(tx *bbolt.Tx) error {
+		bucket := tx.Bucket([]byte("conf")) // raft-boltdb's name
+		if bucket == nil {
+			return nil
+		}
+		return bucket.ForEach(func(key, _ []byte) error {
+			keys[string(key)] = true
+			return nil
+		})
+	})
+	return keys, errors.Join(err, db.Close())
+}
+
+// FirstIndex implements raft.LogStore.
+func (f *logFile) FirstIndex() (uint64, error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.store.FirstIndex()
+}
+
+// LastIndex implements raft.LogStore.
+func (f *logFile) LastIndex() (uint64, error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.store.LastIndex()
+}
+
+// GetLog implements raft.LogStore.
+func (f *logFile) GetLog(index uint64, log *raft.Log) error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.store.GetLog(index, log)
+}
+
+// StoreLog implements raft.LogStore.
+func (f *logFile) StoreLog(log *raft.Log) error { return f.StoreLogs([]*raft.Log{log}) }
+
+// StoreLogs implements raft.LogStore.
+func (f *logFile) StoreLogs(logs []*raft.Log) error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	err := f.store.StoreLogs(logs)
+	f.journal.stored(logs, err)
+	return err
+}
+
+// DeleteRange implements raft.LogStore.
+func (f *logFile) DeleteRange(first, last uint64) error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	err := f.store.DeleteRange(first, last)
+	f.journal.deleted(first, last, err)
+	return err
+}
+
+// Get implements raft.StableStore.
+func (f *logFile) Get(key []byte) ([]byte, error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.store.Get(key)
+}
+
+// GetUint64 implements raft.StableStore.
+func (f *logFile) GetUint64(key []byte) (uint64, error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.store.GetUint64(key)
+}
+
+// Set implements raft.StableStore.
+func (f *logFile) Set(key, value []byte) error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	err := f.store.Set(key, value)
+	f.journal.set(key, err)
+	return err
+}
+
+// SetUint64 implements raft.StableStore.
+func (f *logFile) SetUint64(key []byte, value uint64) error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	err := f.store.SetUint64(key, value)
+	f.journal.set(key, err)
+	return err
+}
+
+// current returns the open file, and a channel that is closed when another one takes its place.
+func (f *logFile) current() (*raftboltdb.BoltStore, <-chan struct{}) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.store, f.replaced
+}
+
+// Stats returns bbolt's statistics.
+func (f *logFile) Stats() bbolt.Stats {
+	store, _ := f.current()
+	return store.Stats()
+}
+
+// RunMetrics exports the statistics of whichever file is open, until ctx ends.
+func (f *logFile) RunMetrics(ctx context.Context, interval time.Duration) {
+	for ctx.Err() == nil {
+		store, replaced := f.current()
+		open, cancel := context.WithCancel(ctx)
+		go func() {
+			defer cancel()
+			select {
+			case <-replaced:
+			case <-open.Done():
+			}
+		}()
+		store.RunMetrics(open, interval)
+	}
+}
+
+// Close closes the file. No copy may be running.
+func (f *logFile) Close() error {
+	store, _ := f.current()
+	return store.Close()
+}
