@@ -3,8 +3,10 @@ package seal
 import (
 	"crypto"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -18,6 +20,13 @@ import (
 const (
 	blockCertificate = "CERTIFICATE"
 	blockRevocations = "X509 CRL"
+)
+
+// Reasons why a node's certificate is not trusted.
+var (
+	ErrRevoked          = errors.New("it is revoked")
+	ErrUnknownAuthority = errors.New("it was issued by an unknown authority")
+	ErrExpired          = errors.New("it has expired or is not yet valid")
 )
 
 // Authorities is the content of a CA file: the CAs of one cluster, and the revoked certificates. The file is trusted as a whole, so a revocation
@@ -84,6 +93,25 @@ func (a *Authorities) Encode() (raw []byte) {
 		raw = append(raw, pem.EncodeToMemory(&pem.Block{Type: blockRevocations, Bytes: list.Raw})...)
 	}
 	return raw
+}
+
+// NewestID returns the id of the authority that signs new certificates.
+func (a *Authorities) NewestID() string { return authorityID(a.certificates[0]) }
+
+// IssuerID returns the id of the authority that signed a certificate, or "" if it is none of these.
+func (a *Authorities) IssuerID(leaf *x509.Certificate) string {
+	for _, certificate := range a.certificates {
+		if leaf.CheckSignatureFrom(certificate) == nil {
+			return authorityID(certificate)
+		}
+	}
+	return ""
+}
+
+// authorityID is the start of the certificate's SHA-256 fingerprint. Names do not help: all CAs of a region have the same.
+func authorityID(certificate *x509.Certificate) string {
+	sum := sha256.Sum256(certificate.Raw)
+	return hex.EncodeToString(sum[:8])
 }
 
 // DropOlder keeps only the authority that signs new certificates, and returns the number of dropped ones.
@@ -154,10 +182,21 @@ func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at 
 		roots.AddCert(certificate)
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at}); err != nil {
-		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, err)
+		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, chainError(leaf, err))
 	}
 	if a.revoked(leaf) {
-		return Identity{}, fmt.Errorf("certificate of %s: it is revoked", node.Node)
+		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, ErrRevoked)
 	}
 	return node, nil
+}
+
+// chainError replaces the errors of package x509 that operators meet with ones that callers can explain.
+func chainError(leaf *x509.Certificate, err error) error {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return ErrUnknownAuthority
+	}
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+		return fmt.Errorf("%w (valid from %s to %s)", ErrExpired, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+	}
+	return err
 }

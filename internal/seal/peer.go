@@ -14,6 +14,9 @@ import (
 	"domicile/internal/textfile"
 )
 
+// RenewAdvice is the next step for a node whose certificate is not trusted.
+const RenewAdvice = "give the node a new certificate (domicile pki node --replace) and the current ca.pem"
+
 // PeerCredentials are a node's certificate, key and authorities, with which it meets the other nodes of its region. It
 // reads the three files again at every handshake, so replacing them needs no restart. Safe for concurrent use.
 type PeerCredentials struct {
@@ -54,6 +57,20 @@ func (p *PeerCredentials) Identity() Identity { return p.files().identity }
 
 // NotAfter returns the time when the node's certificate expires.
 func (p *PeerCredentials) NotAfter() time.Time { return p.files().pair.Leaf.NotAfter }
+
+// Certificate returns the certificate that the node presents: the same value for as long as no file changes. It reads no file.
+func (p *PeerCredentials) Certificate() *x509.Certificate { return p.files().pair.Leaf }
+
+// Distrusted returns why the CA file on disk does not trust the certificate that the node presents, or nil. Refresh refuses such a
+// file, so this is how a node learns that it was revoked. A CA file that cannot be read proves nothing.
+func (p *PeerCredentials) Distrusted() error {
+	files := p.latest()
+	authorities, err := LoadAuthorities(p.caFile)
+	if err != nil || !authorities.Identity.SamePlace(files.identity) {
+		authorities = files.authorities
+	}
+	return authorities.Trust(files.pair.Leaf)
+}
 
 // Authorities returns what the CA file says now: the same value for as long as no file changes. It must not be changed.
 func (p *PeerCredentials) Authorities() *Authorities { return p.latest().authorities }
@@ -190,7 +207,7 @@ func newPeerFiles(certPEM, keyPEM, caPEM []byte) (*peerFiles, error) {
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if _, err := authorities.verify(pair.Leaf, usage, time.Now()); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w; %s", err, RenewAdvice)
 		}
 	}
 	return &peerFiles{identity: identity, pair: pair, authorities: authorities}, nil

@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// ErrChanged is returned for a statement whose signature does not match its text.
+var ErrChanged = errors.New("it was changed after it was signed")
+
 // A statement is a text that a node has signed with the key of its certificate. Its last line is the signature, so it stays one readable file.
 type signature struct {
 	At          time.Time `json:"signed_at"`
@@ -51,20 +54,32 @@ type Statement struct {
 
 // Verify checks that a node of the cluster signed a statement, with a certificate that was valid then and is not revoked.
 func (a *Authorities) Verify(signed []byte) (Statement, error) {
-	signed = bytes.TrimRight(bytes.ReplaceAll(signed, []byte("\r\n"), []byte("\n")), " \t\n")
-	text := signed[:bytes.LastIndexByte(signed, '\n')+1]
+	text, last := splitStatement(signed)
 	var s signature
-	malformed := json.Unmarshal(signed[len(text):], &s)
+	malformed := json.Unmarshal(last, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
 	if malformed != nil || err != nil {
 		return Statement{}, errors.New("its last line is no signature: it is cut off, or something was added")
+	}
+	// The signature comes first, so that a changed file is reported as changed under any CA file.
+	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.message(text), s.Signature) != nil {
+		return Statement{}, ErrChanged
 	}
 	node, err := a.verify(leaf, x509.ExtKeyUsageAny, s.At)
 	if err != nil {
 		return Statement{}, fmt.Errorf("its signer is not trusted: %w", err)
 	}
-	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.message(text), s.Signature) != nil {
-		return Statement{}, errors.New("it was changed after it was signed")
-	}
 	return Statement{text, node, s.At}, nil
+}
+
+// UnverifiedText returns the text of a statement without any check. Use it only to explain why Verify failed.
+func UnverifiedText(signed []byte) []byte {
+	text, _ := splitStatement(signed)
+	return text
+}
+
+func splitStatement(signed []byte) (text, signature []byte) {
+	signed = bytes.TrimRight(bytes.ReplaceAll(signed, []byte("\r\n"), []byte("\n")), " \t\n")
+	end := bytes.LastIndexByte(signed, '\n') + 1
+	return signed[:end], signed[end:]
 }
