@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/peer"
+	"domicile/cluster/storage"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
@@ -19,6 +20,7 @@ type progress struct {
 	last       uint64 // newest entry in its log
 	level      uint64 // newest level that it supports
 	unwritable bool   // its disk is nearly full or stalled
+	unready    bool   // it should get no requests
 }
 
 // progress tells how far this node has come, what it supports and how it is. Asked with the seq of a command, it answers as soon as
@@ -41,6 +43,8 @@ func (s *session) progress(ctx context.Context, r *wire.Reader, w *wire.Writer) 
 	w.Uint(health.DiskFree)
 	w.Uint(health.DiskSize)
 	w.Bool(s.node.storage.Healthy() != nil)
+	w.Bool(health.DiskFull)
+	w.Bool(s.node.Ready() != nil)
 	return nil
 }
 
@@ -56,7 +60,12 @@ func (m *membership) progress(ctx context.Context, member peer.Address) (progres
 		p.Certificate = time.Unix(int64(end), 0).UTC()
 	}
 	p.DiskFree, p.DiskSize, p.unwritable = r.Uint(), r.Uint(), r.Bool()
-	return p, r.Err()
+	if r.Len() > 0 {
+		p.DiskFull, p.unready = r.Bool(), r.Bool()
+	} else { // up to v0.11, members do not tell a full disk from a stalled one
+		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().Reserve(p.DiskSize)
+	}
+	return p, r.Err() // newer releases may send more
 }
 
 // follows reports whether the member's log is not far behind one that ends at last.

@@ -37,14 +37,19 @@ func (q *quorum) look(ctx context.Context) {
 	case !q.lost.IsZero() && age < missedAfter:
 		n.logger.Info("a majority of the voters answers again", "lost_for", time.Since(q.lost).Round(time.Millisecond))
 		q.lost = time.Time{}
-	case q.lost.IsZero() && age >= missedAfter:
+	case !q.lost.IsZero():
+		q.silent(ctx) // the link learns from these calls whether a certificate is the cause
+	case age >= missedAfter:
 		silent, voters := q.silent(ctx)
 		if len(silent) <= (voters-1)/2 { // they elect a leader, or this one's disk hangs: others tell
 			return
 		}
 		q.lost = time.Now().Add(-age)
-		n.logger.Error("the majority of the voters does not answer: the region takes no writes here until enough of them are back",
-			"silent", silent, "voters", voters, "since", q.lost.UTC())
+		attributes := []any{"silent", silent, "voters", voters, "since", q.lost.UTC()}
+		if cause := n.link.CertificateProblem(age); cause != nil {
+			attributes = append(attributes, "cause", cause)
+		}
+		n.logger.Error("the majority of the voters does not answer: the region takes no writes here until enough of them are back", attributes...)
 	}
 }
 

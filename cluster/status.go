@@ -117,6 +117,7 @@ const surveyPatience = 500 * time.Millisecond
 // health is what this node says of itself.
 func (n *Node) health() directory.Health {
 	h := directory.Health{Version: release.Version(), Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC()}
+	h.DiskFull = n.storage.Low()
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(n.config.DataDir, &disk); err == nil { // else it is not known
 		h.DiskFree, h.DiskSize = disk.Bavail*uint64(disk.Bsize), disk.Blocks*uint64(disk.Bsize)
@@ -124,20 +125,22 @@ func (n *Node) health() directory.Health {
 	return h
 }
 
-// Survey is Members with their State and Health: each is asked at once, and one that does not answer within half a second is down.
+// Survey is Members with their State, Health and Issuer: each is asked at once, and one that does not answer within half a second is down.
 func (n *Node) Survey(ctx context.Context) []directory.Member {
 	ctx, cancel := context.WithTimeout(ctx, surveyPatience)
 	defer cancel()
 	members := n.Members()
 	var asked sync.WaitGroup
 	for i := range members {
+		m := &members[i]
+		address := peer.Address{ID: raft.ServerID(m.ID), Host: m.Address}
+		asked.Go(func() { m.Issuer, _ = n.link.Issuer(ctx, address) }) // or it is unknown
 		asked.Go(func() {
-			m := &members[i]
 			if m.Self {
 				m.State, m.Health = directory.MemberUp, n.health()
 				return
 			}
-			p, err := n.members.progress(ctx, peer.Address{ID: raft.ServerID(m.ID), Host: m.Address})
+			p, err := n.members.progress(ctx, address)
 			if err != nil {
 				m.State = directory.MemberDown
 				return
@@ -158,8 +161,9 @@ func (n *Node) Digest() (seq uint64, digest string) {
 	return view.Seq(), hex.EncodeToString(sum[:])
 }
 
-// Ready returns nil when this node should get requests, or why not: it is draining, it has not caught up since its start,
-// it lost its leader for more than two seconds, or its disk is in trouble.
+var errNotCaughtUp = errors.New("not caught up with the cluster since start")
+
+// Ready returns nil when this node should get requests, or why not.
 func (n *Node) Ready() error {
 	if n.draining.Load() {
 		return errors.New("draining")
@@ -171,11 +175,31 @@ func (n *Node) Ready() error {
 	if n.members.removed() {
 		return errors.New("removed from the region; stop it, or " + n.members.wayBack())
 	}
-	switch age := n.reads.age(); {
+	return n.confirmedRecently()
+}
+
+// confirmedRecently returns an error if this node is cut off. It names the cause if that is a certificate.
+func (n *Node) confirmedRecently() error {
+	var err error
+	age := n.reads.age()
+	switch {
 	case age > never:
-		return errors.New("not caught up with the cluster since start")
+		err = errNotCaughtUp
 	case age > min(maxReadyAge, n.config.Timing.Cutoff):
-		return fmt.Errorf("nothing confirmed by a leader for %s", age.Round(100*time.Millisecond))
+		err = fmt.Errorf("nothing confirmed by a leader for %s", age.Round(100*time.Millisecond))
+	default:
+		return nil
+	}
+	if cause := n.link.CertificateProblem(min(age, time.Minute)); cause != nil {
+		return fmt.Errorf("%w: %w", err, cause)
+	}
+	return err
+}
+
+// DiskWarning returns an error while the disk is nearly full, whether or not the node is ready. It never waits.
+func (n *Node) DiskWarning() error {
+	if err := n.storage.Healthy(); errors.Is(err, storage.ErrLow) {
+		return err
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (s *Service) transferLeader(ctx context.Context, _ api.At, in api.Successor
 func showMember(m directory.Member) api.Member {
 	shown := api.Member{
 		ID: m.ID, Node: m.Node, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Self: m.Self, State: m.State, Version: m.Version,
-		Seq: m.Seq, DiskFree: m.DiskFree, DiskSize: m.DiskSize,
+		Seq: m.Seq, DiskFree: m.DiskFree, DiskSize: m.DiskSize, DiskFull: m.DiskFull, Issuer: m.Issuer,
 	}
 	if !m.Certificate.IsZero() {
 		shown.Certificate = &m.Certificate

@@ -115,6 +115,7 @@ func (c *callConn) run(link *Link, to Address) {
 		c.received.Add(1)
 		c.deliver(f)
 	}
+	link.noteFailure(to, err) // in TLS 1.3, a client learns only now that its certificate was rejected
 	_ = c.conn.Close()
 	c.outbox.Close(errors.Join(ErrLink, err))
 	writer.Wait()

@@ -73,6 +73,9 @@ type Link struct {
 	config Config
 	book   *book
 
+	certificates certificateState
+	warnings     throttle
+
 	streams chan net.Conn // raft connections for the transport
 	onCall  func(Conn)
 	onWatch func(Conn)
@@ -202,7 +205,13 @@ func (l *Link) refuse(remote net.Addr, err error) {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, net.ErrClosed), errors.As(err, &broken) && broken.Timeout():
 	default:
 		l.config.Refused()
-		l.config.Logger.Warn("refused a peer connection", "remote", remote.String(), "error", err)
+		host, _, _ := net.SplitHostPort(remote.String())
+		if isRejection(err) {
+			err = rejectionBy("the caller")
+		}
+		if l.warnings.allow(host + " " + err.Error()) {
+			l.config.Logger.Warn("refused a peer connection", "remote", remote.String(), "error", err)
+		}
 	}
 }
 
@@ -330,6 +339,7 @@ func (l *Link) meet(ctx context.Context, protocol string, to Address, at string)
 	secure := tls.Client(tracked, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		_ = tracked.Close()
+		l.noteFailure(to, err)
 		return nil, fmt.Errorf("meet peer %s: %w", at, err)
 	}
 	if secure.ConnectionState().NegotiatedProtocol != protocol {

@@ -26,6 +26,7 @@ func (l *Link) recheck() {
 			return
 		case <-ticker.C:
 		}
+		l.checkCredentials()
 		authorities := l.config.Credentials.Authorities()
 		for _, conn := range l.open() {
 			tracked := conn.(*trackedConn)

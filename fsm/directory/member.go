@@ -9,8 +9,9 @@ type Member struct {
 	Address string `json:"address"` // host:port
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
-	Self    bool   `json:"self"`            // the node that was asked
-	State   string `json:"state,omitempty"` // MemberUp or MemberDown, as the node that was asked found it; empty: it did not look
+	Self    bool   `json:"self"`             // the node that was asked
+	State   string `json:"state,omitempty"`  // MemberUp or MemberDown, as the node that was asked found it; empty: it did not look
+	Issuer  string `json:"issuer,omitempty"` // id of the CA that signed the certificate it presents; empty: unknown
 	Health
 }
 
@@ -21,6 +22,7 @@ type Health struct {
 	Certificate time.Time `json:"certificate_expires,omitzero"` // when its certificate for other nodes ends
 	DiskFree    uint64    `json:"disk_free,omitempty"`          // bytes, where its data is
 	DiskSize    uint64    `json:"disk_size,omitempty"`
+	DiskFull    bool      `json:"disk_full,omitempty"` // so little is free that it refuses writes
 }
 
 // The states of a Member.

@@ -19,6 +19,8 @@ type Member struct {
 	Certificate *time.Time `json:"certificate_expires,omitempty" label:"-" doc:"When its certificate for other nodes ends."`
 	DiskFree    uint64     `json:"disk_free,omitempty" label:"-" doc:"Bytes that are free where its data is."`
 	DiskSize    uint64     `json:"disk_size,omitempty" label:"-"`
+	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"So little of its disk is free that it refuses writes."`
+	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The CA that signed the certificate it presents to other nodes: the first 16 hex digits of the CA's SHA-256 fingerprint. Not given where it is not known."`
 }
 
 // Members is a list of them.

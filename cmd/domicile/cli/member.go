@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"net/url"
 
 	"domicile/internal/api"
@@ -11,8 +12,9 @@ import (
 func newMemberCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := noun[api.Member]{
-		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version", none: "The node that answered is no member yet.",
-		computed: map[string]func(*api.Member) string{"ROLE": roleOf},
+		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer",
+		none:     "The node that answered is no member yet.",
+		computed: map[string]func(*api.Member) string{"ROLE": roleOf, "DISK": diskOf},
 	}
 	remove := say(t, "remove", do.RemoveMember, "", "Node %s is no member any more.")
 	remove.Long = "Removes a node, by name or id, from the region permanently. It is refused while the voters that would remain could\n" +
@@ -34,6 +36,17 @@ func roleOf(m *api.Member) string {
 		return "voter"
 	}
 	return "learner"
+}
+
+// diskOf says how much of a member's disk is used, in one word.
+func diskOf(m *api.Member) string {
+	switch {
+	case m.DiskFull:
+		return "full"
+	case m.DiskSize == 0:
+		return "-"
+	}
+	return fmt.Sprintf("%d%%", 100*(m.DiskSize-m.DiskFree)/m.DiskSize)
 }
 
 func newMemberRemovedCommand(t *target) *cobra.Command {

@@ -1,9 +1,14 @@
 package cli
 
 import (
+	"context"
+	"fmt"
 	"strings"
 	"testing"
 
+	"domicile/cmd/domicile/node/services"
+	"domicile/console"
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -43,5 +48,44 @@ func TestMember(t *testing.T) {
 func TestRoleOf(t *testing.T) {
 	if role := roleOf(&api.Member{}); role != "learner" {
 		t.Errorf("a member without a vote is a %s", role)
+	}
+}
+
+func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
+	s := newShell(t, func(p *services.Parts) {
+		p.Operator = surveyed{p.Operator, []directory.Member{
+			{Node: "us-1", Issuer: "0123456789abcdef", Health: directory.Health{DiskFree: 5, DiskSize: 100, DiskFull: true}},
+			{Node: "us-2", Issuer: "fedcba9876543210", Health: directory.Health{DiskFree: 60, DiskSize: 100}},
+			{Node: "us-3"},
+		}}
+	})
+	lines := strings.Split(s.run("member", "list"), "\n")
+	for i, want := range []string{"DISK ISSUER", "full 0123456789abcdef", "40% fedcba9876543210", "- -"} {
+		if !strings.HasSuffix(strings.Join(strings.Fields(lines[i]), " "), want) {
+			t.Errorf("line %q does not end with %q", lines[i], want)
+		}
+	}
+}
+
+// surveyed is an operator with fixed members.
+type surveyed struct {
+	console.Operator
+	members []directory.Member
+}
+
+func (s surveyed) Survey(context.Context) []directory.Member { return s.members }
+
+func TestCheckIssuers_refusesWhenInDoubt(t *testing.T) {
+	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}
+	for want, members := range map[string][]api.Member{
+		"<nil>":                                 {renewed},
+		"not a member yet":                      nil,
+		"us-2 presents a certificate of CA old": {renewed, {Node: "us-2", State: "up", Issuer: "old"}},
+		"us-2 does not respond":                 {renewed, {Node: "us-2", State: "down"}},
+		"the certificate of us-2 is unknown":    {renewed, {Node: "us-2", State: "up"}},
+	} {
+		if err := checkIssuers(members, "new"); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

@@ -1,0 +1,125 @@
+package peer
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"domicile/internal/seal"
+)
+
+// certificateState is what a link knows about problems with certificates.
+type certificateState struct {
+	mu         sync.Mutex
+	distrusted error       // why this node's own CA file does not trust it; guarded by mu
+	rejected   dialFailure // a peer rejected this node's certificate; guarded by mu
+	untrusted  dialFailure // this node rejected a peer's certificate; guarded by mu
+}
+
+// dialFailure is the latest failure of one kind on a connection that this node opened. Accepted connections do not
+// count: anybody who reaches the port can make a handshake fail.
+type dialFailure struct {
+	err error
+	at  time.Time
+	own *x509.Certificate // loaded at that time
+}
+
+// CertificateProblem returns what is wrong with this node's certificate, or with one that it met within the given time, and
+// what to do about it. It returns nil if there is no such problem, and never waits.
+func (l *Link) CertificateProblem(within time.Duration) error {
+	own := l.config.Credentials.Certificate()
+	s := &l.certificates
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.distrusted != nil {
+		return s.distrusted
+	}
+	for _, failure := range []dialFailure{s.rejected, s.untrusted} {
+		if failure.own == own && time.Since(failure.at) < within {
+			return failure.err
+		}
+	}
+	return nil
+}
+
+// noteFailure records the error of a connection to a peer, if a certificate caused it.
+func (l *Link) noteFailure(to Address, err error) {
+	name := to.Host
+	if to.ID != "" {
+		name = NodeName(to.ID)
+	}
+	s := &l.certificates
+	var latest *dialFailure
+	switch {
+	case isRejection(err):
+		latest, err = &s.rejected, rejectionBy(name)
+	case errors.Is(err, seal.ErrUnknownAuthority):
+		latest, err = &s.untrusted, fmt.Errorf("%w; give this node the current ca.pem, or %s a new certificate", err, name)
+	case errors.Is(err, seal.ErrRevoked), errors.Is(err, seal.ErrExpired):
+		latest, err = &s.untrusted, fmt.Errorf("%w; give %s a new certificate, or remove it from the region", err, name)
+	default:
+		return
+	}
+	failure := dialFailure{err: err, at: time.Now(), own: l.config.Credentials.Certificate()}
+	s.mu.Lock()
+	*latest = failure
+	s.mu.Unlock()
+	if l.warnings.allow(err.Error()) {
+		l.config.Logger.Warn("cannot connect to a peer", "peer", name, "error", err)
+	}
+}
+
+// isRejection reports whether the other end sent a TLS alert about this node's certificate. Package tls does not export
+// the type of received alerts.
+func isRejection(err error) bool {
+	alert, ok := errors.AsType[*net.OpError](err)
+	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
+}
+
+// rejectionBy explains such an alert, which does not carry the reason.
+func rejectionBy(peer string) error {
+	return fmt.Errorf("%s rejects this node's certificate: it is revoked or expired, or its CA is not in that node's ca.pem; %s", peer, seal.RenewAdvice)
+}
+
+// checkCredentials reloads this node's files, and logs why it cannot use them.
+func (l *Link) checkCredentials() {
+	credentials := l.config.Credentials
+	err := credentials.Refresh()
+	var distrusted error
+	if err != nil || time.Now().After(credentials.NotAfter()) {
+		if distrusted = credentials.Distrusted(); distrusted != nil {
+			distrusted = fmt.Errorf("%w; %s", distrusted, seal.RenewAdvice)
+		}
+	}
+	l.certificates.mu.Lock()
+	l.certificates.distrusted = distrusted
+	l.certificates.mu.Unlock()
+	switch {
+	case distrusted != nil:
+		if l.warnings.allow(distrusted.Error()) {
+			l.config.Logger.Error("this node's certificate is no longer trusted", "error", distrusted)
+		}
+	case err != nil && l.warnings.allow(err.Error()):
+		l.config.Logger.Warn("this node keeps its previous certificate and CA file", "error", err)
+	}
+}
+
+// Issuer returns the id of the CA that signed the certificate that a node presents now. It opens a new connection, because
+// an older one may have been made before the certificate was renewed. This works with peers of every release.
+func (l *Link) Issuer(ctx context.Context, of Address) (string, error) {
+	credentials := l.config.Credentials
+	if of.ID == l.config.Self.ID {
+		return credentials.Authorities().IssuerID(credentials.Certificate()), nil
+	}
+	conn, err := l.Dial(ctx, ProtocolWatch, of)
+	if err != nil {
+		return "", err
+	}
+	defer conn.NetConn().Close()
+	return credentials.Authorities().IssuerID(conn.ConnectionState().PeerCertificates[0]), nil
+}

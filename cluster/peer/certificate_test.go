@@ -1,0 +1,59 @@
+package peer
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestThrottle_letsEachWarningThroughOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var warnings throttle
+		if !warnings.allow("a") || warnings.allow("a") || !warnings.allow("b") {
+			t.Error("want each warning once")
+		}
+		for i := range 2 * maxThrottled {
+			warnings.allow(fmt.Sprint(i))
+		}
+		if len(warnings.logged) != maxThrottled {
+			t.Errorf("remembers %d warnings, want %d", len(warnings.logged), maxThrottled)
+		}
+		time.Sleep(throttleInterval)
+		if !warnings.allow("a") {
+			t.Error("the warning is still suppressed")
+		}
+	})
+}
+
+// Anybody who reaches the port can send an alert, so it says nothing about this node's certificate.
+func TestCertificateProblem_ignoresCallers(t *testing.T) {
+	eu := newAuthority(t, "eu")
+	l := eu.listen("a", "1", make(chan Conn, 1))
+	if _, err := tls.Dial("tcp", l.config.Self.Host, &tls.Config{ServerName: "a", MinVersion: tls.VersionTLS13}); err == nil {
+		t.Fatal("a client without the CA accepted the certificate")
+	}
+	l.Fence()
+	l.Wait()
+	if err := l.CertificateProblem(time.Hour); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestRefuse_explainsARepeatedAlertOnce(t *testing.T) {
+	var log strings.Builder
+	refused := 0
+	l := NewLink(Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), Refused: func() { refused++ }})
+	for port := range 5 {
+		l.refuse(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}, &net.OpError{Op: "remote error", Err: tls.AlertError(42)})
+	}
+	l.refuse(&net.TCPAddr{}, io.EOF)
+	if text := log.String(); refused != 5 || strings.Count(text, "\n") != 1 || !strings.Contains(text, "pki node --replace") {
+		t.Errorf("counted %d refusals, and logged:\n%s", refused, text)
+	}
+}
