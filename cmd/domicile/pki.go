@@ -19,7 +19,7 @@ const nodeValidity = 2 * 365 * 24 * time.Hour
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
 	cmd := cli.Parent("pki", "Make a region's CA, node certificates and keyring",
-		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(out), newPKIRevokeCommand(out), cli.NewKeyringCommand())
+		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(), newPKIRevokeCommand(out), cli.NewKeyringCommand())
 	out.Flag(cmd)
 	return cmd
 }

@@ -19,38 +19,50 @@ import (
 	"domicile/internal/textfile"
 )
 
-func newPKIAuthorityCommand(out *cli.Output) *cobra.Command {
+func newPKIAuthorityCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-ca", Short: "Replace a region's CA while it runs", Args: cli.Arguments(cobra.NoArgs),
 		Long: "Adds a new CA of the same cluster to ca.pem, and replaces ca.key. Give ca.pem to every node, and then new certificates\n" +
-			"(pki node --replace). Run it again with --finish to drop the old CA, and distribute ca.pem again.",
+			"(pki node --replace). Run it again with --finish --check-nodes to drop the old CA, and distribute ca.pem again.",
 	}
 	dir := cmd.Flags().String("dir", ".", "directory with ca.pem")
 	finish := cmd.Flags().Bool("finish", false, "drop all CAs but the newest")
+	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if nodes.Requested() && !*finish {
+			return cli.Usagef("only --finish checks the running nodes")
+		}
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)
 		if err != nil {
 			return err
 		}
-		said := "added a CA"
+		var result string
 		if *finish {
-			before := trusted(*dir, authorities)
-			said = fmt.Sprint("older CAs dropped: ", authorities.DropOlder())
-			after := trusted(*dir, authorities)
-			if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
-				return fmt.Errorf("these certificates need the old CA: %s; renew them, or delete those that no node uses", strings.Join(old, ", "))
-			}
-			err = cli.WriteBytes(cmd.Context(), file, authorities.Encode())
+			result, err = dropAuthorities(cmd, *dir, authorities, nodes)
 		} else {
-			err = addAuthority(cmd.Context(), *dir, authorities.Encode())
+			result, err = addAuthority(cmd.Context(), *dir, authorities.Encode())
 		}
 		if err != nil {
 			return err
 		}
-		return out.Done(cmd.OutOrStdout(), "%s; give %s to every node", said, file)
+		return nodes.Done(cmd.OutOrStdout(), "%s; give %s to every node", result, file)
 	}
 	return cmd
+}
+
+// dropAuthorities keeps only the newest CA, unless a certificate in dir or on a running node needs an older one.
+func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
+	before := trusted(dir, authorities)
+	dropped := authorities.DropOlder()
+	after := trusted(dir, authorities)
+	if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
+		return "", fmt.Errorf("these certificates need the old CA: %s; renew them, or delete those that no node uses", strings.Join(old, ", "))
+	}
+	if err := nodes.Run(cmd, authorities.NewestID()); err != nil {
+		return "", err
+	}
+	return fmt.Sprint("older CAs dropped: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"), authorities.Encode())
 }
 
 // trusted lists the files in a directory that are valid certificates of nodes.
@@ -68,15 +80,19 @@ func trusted(dir string, authorities *seal.Authorities) (names []string) {
 }
 
 // addAuthority needs no old key, so it also replaces one that is lost, and can be repeated if it is interrupted.
-func addAuthority(ctx context.Context, dir string, present []byte) error {
+func addAuthority(ctx context.Context, dir string, present []byte) (string, error) {
 	certificate, key, err := seal.RenewAuthority(present, time.Now())
+	if err != nil {
+		return "", err
+	}
+	added, err := seal.ParseAuthorities(certificate)
 	if err == nil {
 		err = cli.WriteBytes(ctx, filepath.Join(dir, "ca.key"), []byte(key.Reveal()))
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
-	return cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, present...))
+	return "added a CA with id " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, present...))
 }
 
 func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
