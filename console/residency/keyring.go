@@ -65,9 +65,14 @@ func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
 	}
 	for _, node := range nodes {
 		for _, id := range node.Keys {
-			if k := key(id); id == node.ActiveKey {
+			k := key(id)
+			k.Loaded = append(k.Loaded, node.Node)
+			if id == node.ActiveKey {
 				k.Active = append(k.Active, node.Node)
 			}
+		}
+		if node.KeyringError != "" {
+			ring.Errors = append(ring.Errors, api.KeyringError{Node: node.Node, Error: node.KeyringError})
 		}
 		if !node.Resealed {
 			ring.Unknown = append(ring.Unknown, node.Node)
@@ -93,7 +98,7 @@ func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
 func (s *Service) reseal(ctx context.Context, at api.At, none api.None) (api.Keyring, error) {
 	for _, node := range s.nodes(ctx) {
 		if node.ActiveKey != s.Keyring.ActiveID() {
-			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "%s does not answer, or has another active key; restart every node with the same key ring first", node.Node)
+			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "%s does not answer, or has another active key; give every node the same key ring first", node.Node)
 		}
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())

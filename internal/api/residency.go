@@ -38,6 +38,7 @@ type NodeReport struct {
 	Volume        string    `json:"volume" doc:"The data directory, and the file system that has it."`
 	KeyringFrom   string    `json:"keyring_from"`
 	Keys          []string  `json:"keys" doc:"The ids of those in its key ring."`
+	KeyringError  string    `json:"keyring_error,omitempty" doc:"Why it did not load the key ring that its file or command has now."`
 	ActiveKey     string    `json:"active_key"`
 	Resealed      bool      `json:"resealed" doc:"Its log and snapshots need no key but the active one."`
 	OperatorToken bool      `json:"operator_token" doc:"It takes the operator's token."`
@@ -84,13 +85,21 @@ type Transfer struct {
 
 // Keyring says what still needs each key.
 type Keyring struct {
-	Keys    []SealingKey `json:"keys"`
-	Unknown []string     `json:"unknown" doc:"Nodes and backups of which it is not known which keys they need."`
+	Keys    []SealingKey   `json:"keys"`
+	Unknown []string       `json:"unknown" doc:"Nodes and backups of which it is not known which keys they need."`
+	Errors  []KeyringError `json:"errors,omitempty" doc:"Nodes that did not load the key ring that their file or command has now."`
+}
+
+// KeyringError is the reason why a node keeps its previous key ring.
+type KeyringError struct {
+	Node  string `json:"node"`
+	Error string `json:"error"`
 }
 
 // SealingKey is a key of the key ring.
 type SealingKey struct {
 	ID      string   `json:"id"`
+	Loaded  []string `json:"loaded_on" doc:"The nodes that have it in their key ring."`
 	Active  []string `json:"active_on" doc:"The nodes that seal with it."`
 	Secrets int      `json:"secrets"`
 	Backups int      `json:"backups" doc:"Of those that are kept by schedule."`

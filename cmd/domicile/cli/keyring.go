@@ -17,8 +17,8 @@ func NewKeyringCommand() *cobra.Command {
 		Use:   "rotate-keyring",
 		Short: "Add a key to a keyring file, make it the active one, and retire the old one",
 		Long: "Rotates the keys of a region in steps, so that no node meets a key that it lacks. First run it without\n" +
-			"--activate: the new key is added and the old one stays active; give the file to every node and restart them one\n" +
-			"by one. Then run it with --activate KEY and distribute the file again. --reseal, --status and --remove ask the region.",
+			"--activate: the new key is added and the old one stays active; give the file to every node, which loads it\n" +
+			"without a restart. Then run it with --activate KEY and distribute the file again. --reseal, --status and --remove ask the region.",
 		Args: Arguments(cobra.NoArgs),
 	}
 	t, f := new(target), cmd.Flags()
@@ -26,7 +26,7 @@ func NewKeyringCommand() *cobra.Command {
 	file := f.String("file", "keyring.json", "keyring file")
 	activate := f.String("activate", "", "id of the key to seal with from now on")
 	reseal := f.Bool("reseal", false, "have the region seal its stored secrets with the active key")
-	status := f.Bool("status", false, "show what is left under each key")
+	status := f.Bool("status", false, "show which nodes have each key, and what is left under it")
 	remove := f.String("remove", "", "id of a key to remove from the file, if nothing is left under it")
 	cmd.MarkFlagsMutuallyExclusive("activate", "reseal", "status", "remove")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -69,13 +69,18 @@ func (t *target) showKeyring(cmd *cobra.Command, o api.Operation[api.None, api.K
 	if err != nil {
 		return err
 	}
-	shown := table{headers: []string{"KEY", "ACTIVE ON", "SECRETS", "BACKUPS", "STATE"}}
+	shown := table{headers: []string{"KEY", "ACTIVE ON", "SECRETS", "BACKUPS", "STATE", "LOADED ON"}}
 	for _, key := range ring.Keys {
 		state := "needed"
 		if key.Unused {
 			state = "nothing is left under it"
 		}
-		shown.rows = append(shown.rows, []string{key.ID, orDash(strings.Join(key.Active, ", ")), fmt.Sprint(key.Secrets), fmt.Sprint(key.Backups), state})
+		shown.rows = append(shown.rows, []string{
+			key.ID, orDash(strings.Join(key.Active, ", ")), fmt.Sprint(key.Secrets), fmt.Sprint(key.Backups), state, orDash(strings.Join(key.Loaded, ", ")),
+		})
+	}
+	for _, failed := range ring.Errors {
+		cmd.PrintErrf("%s keeps its previous key ring: %s\n", visible(failed.Node), visible(failed.Error))
 	}
 	if len(ring.Unknown) > 0 {
 		cmd.PrintErrf("Any key may still be needed by: %s\n", visible(strings.Join(ring.Unknown, ", ")))

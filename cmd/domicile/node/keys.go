@@ -18,7 +18,8 @@ import (
 // keys are the secrets of a node, as its files have them.
 type keys struct {
 	credentials      *seal.PeerCredentials
-	keyring          *seal.Keyring
+	keyring          *seal.Keyring // its keys are replaced by a reload
+	reloads          *keyringReloads
 	mailPassword     seal.Secret // of the mail server, zero for none
 	mailClientSecret seal.Secret // for tokens of the mail server, zero for none
 	phoneSecret      seal.Secret // of the telephone webhook, zero for none
@@ -38,7 +39,7 @@ type live struct {
 type pairFiles struct{ certificate, key string }
 
 func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
-	k := keys{live: new(live)}
+	k := keys{live: new(live), reloads: newKeyringReloads()}
 	var err error
 	if k.credentials, err = seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile); err != nil {
 		return k, err

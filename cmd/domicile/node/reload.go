@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/textfile"
@@ -23,8 +24,9 @@ var errRestart = errors.New("it needs a restart")
 type settings map[string]string
 
 const (
-	levelKey = "log.level"
-	logoKey  = "brand.logo"
+	levelKey   = "log.level"
+	logoKey    = "brand.logo"
+	keyringKey = "keyring_file" // watchKeyring follows its content
 )
 
 func settingsOf(cfg config.Config) settings {
@@ -33,7 +35,7 @@ func settingsOf(cfg config.Config) settings {
 	_ = level.UnmarshalText([]byte(cfg.Log.Level)) // it was validated
 	s[levelKey] = level.Level().String()
 	for key, path := range cfg.Values() {
-		if !strings.HasSuffix(key, "_file") && key != logoKey || path == "" {
+		if !strings.HasSuffix(key, "_file") && key != logoKey || key == keyringKey || path == "" {
 			continue
 		}
 		s[key] += " " + digestOfFile(path)
@@ -98,6 +100,7 @@ func (n *node) takeCredentials(fresh config.Config) error {
 // reload reads the configuration and its files again, and logs the result in one line. It applies the settings that need no restart,
 // and keeps the old value of invalid ones.
 func (n *node) reload(file string) {
+	n.keys.reloads.request()
 	var faults []error
 	fresh, err := config.Load(file)
 	if err != nil {
@@ -144,9 +147,15 @@ func (n *node) reload(file string) {
 // listed is never nil, so that the log has a list.
 func listed(keys []string) []string { return append([]string{}, keys...) }
 
-// reloadOn reads the configuration again at each signal, until ctx ends.
+// reloadOn reads the configuration again at each signal, and follows the key ring, until ctx ends.
 func (n *node) reloadOn(ctx context.Context, signals <-chan os.Signal, file string) {
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	watcher.Go(func() { n.watchKeyring(ctx) })
 	for {
+		if err := findAuthorityKey(n.cfg); err != nil {
+			n.logger.Warn(err.Error())
+		}
 		select {
 		case <-ctx.Done():
 			return

@@ -1,0 +1,22 @@
+package node
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"domicile/cmd/domicile/node/config"
+)
+
+// findAuthorityKey returns an error if ca.key is beside the node's credentials. It does not open the file: the key is
+// misplaced even if this user cannot read it.
+func findAuthorityKey(cfg config.Config) error {
+	for _, credential := range []string{cfg.Peer.CAFile, cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.KeyringFile} {
+		path := filepath.Join(filepath.Dir(credential), "ca.key")
+		if _, err := os.Stat(path); err == nil && credential != "" {
+			return fmt.Errorf("the CA's private key is on this node, at %s, and whoever reads it can add nodes to the region: "+
+				"delete it here and in the Kubernetes Secret, if there is one, and replace the CA if others could read it", path)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+const (
+	// keyringInterval is how often the key ring's file is read.
+	keyringInterval = 2 * time.Second
+	// maxKeyringInterval limits the growing wait after a refusal. Each attempt may ask every node and read the backups.
+	maxKeyringInterval = time.Minute
+)
+
+// keyringReloads connects watchKeyring with the rest of the node.
+type keyringReloads struct {
+	requests chan struct{} // of capacity 1
+	refusal  atomic.Value  // string: why the last reload failed, or ""
+}
+
+func newKeyringReloads() *keyringReloads { return &keyringReloads{requests: make(chan struct{}, 1)} }
+
+// request starts a reload without waiting for it. A key service may take minutes, and must not hold up other settings.
+func (r *keyringReloads) request() {
+	select {
+	case r.requests <- struct{}{}:
+	default:
+	}
+}
+
+// lastRefusal returns why the node does not use the key ring that its file or command has now, or "".
+func (r *keyringReloads) lastRefusal() string {
+	refusal, _ := r.refusal.Load().(string)
+	return refusal
+}
+
+// watchKeyring reloads the key ring until ctx ends. A file is read periodically. A command may cost money or need a
+// fresh credential, so it runs only on request, and again while the region is not ready for its key ring.
+func (n *node) watchKeyring(ctx context.Context) {
+	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
+	interval, waiting := keyringInterval, false
+	for {
+		var due <-chan time.Time
+		if fromFile || waiting {
+			due = time.After(interval)
+		}
+		requested := false
+		select {
+		case <-ctx.Done():
+			return
+		case <-reloads.requests:
+			requested, interval = true, keyringInterval
+		case <-due:
+		}
+		next, err := loadKeyring(ctx, n.cfg)
+		changed := err == nil && !next.Equal(n.keys.keyring)
+		if changed {
+			err = n.replaceKeyring(ctx, next)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		if waiting = changed && err != nil; waiting {
+			interval = min(2*interval, maxKeyringInterval)
+		} else {
+			interval = keyringInterval
+		}
+		n.reportKeyring(err, changed || requested && !fromFile, requested)
+	}
+}
+
+// reportKeyring records the result of a reload. It logs a refusal once, and again on each request.
+func (n *node) reportKeyring(err error, loaded, requested bool) {
+	reloads, ring := n.keys.reloads, n.keys.keyring
+	previous := reloads.lastRefusal()
+	if err != nil {
+		reloads.refusal.Store(err.Error())
+		if requested || err.Error() != previous {
+			n.logger.Error("refused the key ring; the previous one stays in use", "error", err)
+		}
+		return
+	}
+	reloads.refusal.Store("")
+	if loaded || previous != "" {
+		n.logger.Info("loaded the key ring", "active", ring.ActiveID(), "keys", ring.IDs())
+	}
+}
+
+// replaceKeyring switches the node to another key ring, unless that could lock it or its peers out of data. Additional
+// keys never do.
+func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
+	ring, kept := n.keys.keyring, next.IDs()
+	dropped := slices.DeleteFunc(ring.IDs(), func(id string) bool { return slices.Contains(kept, id) })
+	activates := next.ActiveID() != ring.ActiveID()
+	if activates || len(dropped) > 0 {
+		// This is the report behind pki rotate-keyring --status, so the node and the command never disagree.
+		operator := api.At{Caller: api.Caller{Authority: api.Operator}}
+		region, err := api.Run(ctx, n.services.Console, api.Do.GetResidency, operator, api.None{})
+		if err != nil {
+			return fmt.Errorf("cannot check which keys the region needs: %w", err)
+		}
+		err = checkDropped(region.Keyring, dropped)
+		if err == nil && activates {
+			err = checkActivation(region.Nodes, n.keys.credentials.Identity().Node, next.ActiveID())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	ring.Replace(next)
+	// This file is otherwise written only every few minutes, and its key may be dropped before that.
+	if err := n.saveCalls(); err != nil {
+		n.logger.Warn("save the count of destinations", "error", err)
+	}
+	return nil
+}
+
+// checkDropped returns an error if one of the keys may still be needed.
+func checkDropped(usage api.Keyring, dropped []string) error {
+	for _, key := range usage.Keys {
+		if key.Unused || !slices.Contains(dropped, key.ID) {
+			continue
+		}
+		var reasons []string
+		if len(key.Active) > 0 {
+			reasons = append(reasons, "active on "+strings.Join(key.Active, ", "))
+		}
+		if key.Secrets > 0 {
+			reasons = append(reasons, fmt.Sprint("stored secrets: ", key.Secrets))
+		}
+		if key.Backups > 0 {
+			reasons = append(reasons, fmt.Sprint("scheduled backups: ", key.Backups))
+		}
+		if len(usage.Unknown) > 0 {
+			reasons = append(reasons, "may be needed by "+strings.Join(usage.Unknown, ", "))
+		}
+		return fmt.Errorf("it lacks key %s, which is still in use (%s): put the key back, and see domicile pki rotate-keyring --status",
+			key.ID, strings.Join(reasons, "; "))
+	}
+	return nil
+}
+
+// checkActivation returns an error if another node might not open what this one seals with a key. If a node already seals
+// with it, a refusal would protect nobody, and could keep this node from opening that node's data.
+func checkActivation(nodes []api.NodeReport, self, key string) error {
+	var lacking, silent []string
+	for _, node := range nodes {
+		switch {
+		case node.Node == self:
+		case node.ActiveKey == key:
+			return nil
+		case node.Problem != "":
+			silent = append(silent, node.Node)
+		case !slices.Contains(node.Keys, key):
+			lacking = append(lacking, node.Node)
+		}
+	}
+	if len(lacking) > 0 {
+		return fmt.Errorf("its active key %s is not yet on %s: first give every node a key ring that has this key, with the old one still active",
+			key, strings.Join(lacking, ", "))
+	}
+	if len(silent) > 0 {
+		return fmt.Errorf("it is unknown whether its active key %s is on %s: start or upgrade each node that does not respond, or remove it from the region",
+			key, strings.Join(silent, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,126 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// serveReloading is serve with the goroutine that reloads. The function that it returns sends SIGHUP.
+func (p *place) serveReloading() (*node, *lines, func()) {
+	n, log := p.serve()
+	signals, done := make(chan os.Signal), make(chan struct{})
+	ctx, cancel := context.WithCancel(p.t.Context())
+	go func() {
+		defer close(done)
+		n.reloadOn(ctx, signals, p.config())
+	}()
+	p.t.Cleanup(func() { cancel(); <-done })
+	return n, log, func() { signals <- syscall.SIGHUP }
+}
+
+func waitForLog(t *testing.T, log *lines, text string) {
+	t.Helper()
+	for deadline := time.Now().Add(30 * time.Second); !strings.Contains(log.String(), text); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("the log lacks %q:\n%s", text, log)
+		}
+	}
+}
+
+func TestKeyringReload_refusesARingThatWouldLockTheNodeOut(t *testing.T) {
+	p := newPlace(t)
+	n, log, hangUp := p.serveReloading()
+	original := n.keys.keyring.Clone()
+	rotated := original.Rotate()
+	for want, content := range map[string][]byte{
+		"parse key ring":                      rotated.Encode()[:60],
+		"it lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
+	} {
+		write(t, p.path("keyring.json"), content)
+		hangUp()
+		waitForLog(t, log, want)
+		if !n.keys.keyring.Equal(original) {
+			t.Fatalf("%s: the node has %v", want, n.keys.keyring)
+		}
+	}
+
+	// No signal is needed. A node without peers may add and activate a key at once.
+	write(t, p.path("keyring.json"), original.Encode())
+	hangUp()
+	waitForLog(t, log, "loaded the key ring")
+	write(t, p.path("keyring.json"), rotated.Encode())
+	waitForLog(t, log, `"active":"`+rotated.ActiveID())
+	if got := lastReport(t, log); len(got.Restart) > 0 || n.keys.reloads.lastRefusal() != "" {
+		t.Errorf("reported %+v and the refusal %q", got, n.keys.reloads.lastRefusal())
+	}
+	if key := seal.Sealed(read(t, p.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
+		t.Errorf("the count of destinations is sealed with %s, want %s", key, rotated.ActiveID())
+	}
+}
+
+func TestKeyringReload_hangingCommandHoldsUpNothingElse(t *testing.T) {
+	p := newPlace(t)
+	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", p.path("hang"), p.path("keyring.json"))
+	p.change("domicile.yaml", "keyring_file: "+p.path("keyring.json"), fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
+	_, log, hangUp := p.serveReloading()
+	write(t, p.path("hang"), nil)
+	hangUp()
+	hangUp()
+	write(t, p.path("operator-token"), []byte("another-operator-token"))
+	hangUp()
+	waitForLog(t, log, `"changed":["operator_token_file"]`)
+}
+
+func TestCheckActivation(t *testing.T) {
+	self := api.NodeReport{Node: "us-1", Keys: []string{"old"}, ActiveKey: "old"}
+	prepared := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "old"}
+	active := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "new"}
+	lacking := api.NodeReport{Node: "us-3", Keys: []string{"old"}, ActiveKey: "old"}
+	down := api.NodeReport{Node: "us-3", Problem: "it does not answer"}
+	for _, test := range []struct {
+		nodes []api.NodeReport
+		want  string
+	}{
+		{[]api.NodeReport{self, prepared}, "<nil>"},
+		{[]api.NodeReport{self, prepared, lacking}, "is not yet on us-3"},
+		{[]api.NodeReport{self, prepared, down}, "unknown whether its active key new is on us-3"},
+		{[]api.NodeReport{self, down, active}, "<nil>"},
+	} {
+		if err := checkActivation(test.nodes, "us-1", "new"); !strings.Contains(fmt.Sprint(err), test.want) {
+			t.Errorf("%+v: got %v, want %q", test.nodes, err, test.want)
+		}
+	}
+}
+
+func TestCheckDropped_namesWhatNeedsTheKey(t *testing.T) {
+	for want, usage := range map[string]api.Keyring{
+		"<nil>":                 {Keys: []api.SealingKey{{ID: "old", Unused: true}, {ID: "new", Secrets: 1}}},
+		"active on us-2":        {Keys: []api.SealingKey{{ID: "old", Active: []string{"us-2"}}}},
+		"stored secrets: 2":     {Keys: []api.SealingKey{{ID: "old", Secrets: 2}}},
+		"scheduled backups: 3":  {Keys: []api.SealingKey{{ID: "old", Backups: 3}}},
+		"may be needed by us-3": {Keys: []api.SealingKey{{ID: "old"}}, Unknown: []string{"us-3"}},
+	} {
+		if err := checkDropped(usage, []string{"old"}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestAuthorityKey_besideTheCredentialsIsLogged(t *testing.T) {
+	p := newPlace(t)
+	n, log, hangUp := p.serveReloading()
+	if err := findAuthorityKey(n.cfg); err != nil {
+		t.Errorf("without the key: %v", err)
+	}
+	write(t, p.path("ca.key"), nil)
+	hangUp()
+	waitForLog(t, log, "the CA's private key is on this node, at "+p.path("ca.key"))
+}
