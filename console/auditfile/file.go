@@ -109,12 +109,15 @@ type Log struct {
 	rows   []*directory.AuditRow
 }
 
+// ErrNotAnExport is returned for a file that does not begin like an export.
+var ErrNotAnExport = errors.New("it is not an export of an audit log, or one of a newer release")
+
 // Verify reads a file, and says where a row was changed, removed, added or moved.
 func Verify(file []byte) (*Log, error) {
 	first, rest, _ := bytes.Cut(file, []byte("\n"))
 	var h header
 	if json.Unmarshal(first, &h) != nil || h.Format != format {
-		return nil, errors.New("it is not an export of an audit log, or one of a newer release")
+		return nil, ErrNotAnExport
 	}
 	log := &Log{Organization: h.Organization}
 	for text := range bytes.Lines(rest) {
@@ -138,11 +141,11 @@ func (log *Log) add(text []byte) error {
 		log.Unchained++
 		return nil
 	case !row.Linked() || hexOf(row.Hash()) != l.Hash:
-		return errors.New("was changed: it does not match its hash")
+		return fmt.Errorf("was changed: row %s does not match its hash", idOf(row))
 	case len(chain) == 0:
 		log.Pruned += row.Number - 1
 	case row.Previous != chain[len(chain)-1].Hash():
-		return errors.New("does not follow the row before it: one is missing, or was changed")
+		return fmt.Errorf("does not follow the row before it: the one before row %s is missing, or was changed", idOf(row))
 	}
 	log.chains[row.Chain()] = append(log.chains[row.Chain()], row)
 	for _, value := range row.Values {

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 
@@ -18,7 +19,7 @@ func newResidencyCommand() *cobra.Command {
 	t := new(target)
 	report := saving(t, "report", api.Do.SaveResidency.Row, "Write a signed report of nodes, volumes, backups, keys, destinations and administrators")
 	verify := verifying("Check the signature of a report, without a running region", func(cmd *cobra.Command, ca, file string) error {
-		s, err := readStatement(cmd, ca, file)
+		s, err := readStatement(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
 		}
@@ -39,12 +40,12 @@ func newAuditExportCommand(t *target) *cobra.Command {
 func newAuditVerifyCommand(t *target) *cobra.Command {
 	var after, afterCA string
 	cmd := verifying("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, ca, file string) error {
-		s, log, err := readAuditLog(cmd, ca, file)
+		s, log, err := readAuditLog(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
 		}
 		if after != "" {
-			then, earlier, err := readAuditLog(cmd, cmp.Or(afterCA, ca), after)
+			then, earlier, err := readAuditLog(cmd, "--after-ca", cmp.Or(afterCA, ca), after)
 			if err != nil {
 				return err
 			}
@@ -100,8 +101,8 @@ func verifying(short string, run func(cmd *cobra.Command, ca, file string) error
 	return cmd
 }
 
-// readStatement reads a file that a node has signed.
-func readStatement(cmd *cobra.Command, ca, file string) (s seal.Statement, err error) {
+// readStatement reads a file that a node has signed. caFlag is the flag that names the CA file for it.
+func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
 		return s, fmt.Errorf("read the CA: %w", err)
@@ -118,14 +119,32 @@ func readStatement(cmd *cobra.Command, ca, file string) (s seal.Statement, err e
 	if err == nil {
 		s, err = authorities.Verify(text)
 	}
-	if err != nil {
-		return s, fmt.Errorf("%s: %w", file, err)
+	switch {
+	case err == nil:
+		return s, nil
+	case errors.Is(err, seal.ErrChanged):
+		return s, fmt.Errorf("%s: %w%s; get the original file, or a new one", file, err, firstChange(seal.UnverifiedText(text)))
+	case errors.Is(err, seal.ErrUnknownAuthority):
+		return s, fmt.Errorf("%s: it was signed under a CA that is not in %s; if the CA was replaced since, pass the ca.pem of that time as %s", file, ca, caFlag)
+	case errors.Is(err, seal.ErrRevoked):
+		return s, fmt.Errorf("%s: %w; if you have had the file since before the revocation, pass the ca.pem of that time as %s", file, err, caFlag)
 	}
-	return s, nil
+	return s, fmt.Errorf("%s: %w", file, err)
 }
 
-func readAuditLog(cmd *cobra.Command, ca, file string) (seal.Statement, *auditfile.Log, error) {
-	s, err := readStatement(cmd, ca, file)
+// firstChange says where the hashes of an audit log show a change. It returns "" for other texts.
+func firstChange(text []byte) string {
+	switch _, err := auditfile.Verify(text); {
+	case errors.Is(err, auditfile.ErrNotAnExport):
+		return ""
+	case err != nil:
+		return ": " + visible(err.Error())
+	}
+	return ": the hashes do not show where, so rows were removed at an end, rows without a hash were changed, or the hashes were replaced too"
+}
+
+func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {
+	s, err := readStatement(cmd, caFlag, ca, file)
 	if err != nil {
 		return s, nil, err
 	}
