@@ -44,9 +44,13 @@ func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
 	link = cmp.Or(a.beginsIn(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
 	frame := a.frame("Your organization has moved")
 	frame.Region = "" // its data did not stay here
-	return a.show(c, http.StatusMisdirectedRequest, ui.Message{
+	message := ui.Message{
 		Frame: frame, Tone: ui.ToneNotice, Heading: "Your organization has moved",
 		Text: "It is now hosted in %s.", Values: []any{move.Other.Region.Name}, Advice: "Sign in there, and update your bookmarks.",
 		Action: "Go to sign-in", Link: link,
-	})
+	}
+	if move.Other.Region.ID == a.Region.ID {
+		message.Text = "It is still hosted in %s, but on another cluster."
+	}
+	return a.show(c, http.StatusMisdirectedRequest, message)
 }

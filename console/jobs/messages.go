@@ -75,7 +75,7 @@ func (t teller) letters(view *state.View, m *directory.Message) []mail.Letter {
 	}
 	o, known := view.Organization(m.Organization)
 	i := slices.IndexFunc(notices[:], func(n notice) bool {
-		return n.kind == m.Kind && (n.detail == "" || n.detail == m.Detail)
+		return n.kind == m.Kind && (n.detail == "" || n.detail == m.Detail) && (!n.inRegion || m.Subject == t.region.Name)
 	})
 	if !known || i < 0 {
 		return nil

@@ -11,6 +11,7 @@ import (
 type notice struct {
 	kind     directory.MessageKind
 	detail   string // of the messages that it matches; empty: all
+	inRegion bool   // it matches only messages whose subject is the name of this region
 	to       audience
 	subject  string
 	happened string
@@ -180,10 +181,20 @@ var notices = [...]notice{
 		happened: "The operator of the service has suspended your organization. Everybody was signed out. Owners can still sign in to the console.",
 		advice:   "Contact the operator of the service.",
 	}, {
+		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: owner, page: move,
+		subject:  "{organization} has moved",
+		happened: "{organization} has moved to another cluster in {subject}.",
+		advice:   "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
+	}, {
 		kind: directory.MessageMove, detail: directory.DetailArrived, to: owner, page: move,
 		subject:  "{organization} has moved",
 		happened: "{organization} has moved from {subject} to its new location.",
 		advice:   "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
+	}, {
+		kind: directory.MessageMove, inRegion: true, to: owner, page: move,
+		subject:  "Your consent is needed to move {organization}",
+		happened: "The operator of the service wants to move {organization} to another cluster in {subject}.",
+		advice:   "Review what the move means for you. No data moves before an owner consents.",
 	}, {
 		kind: directory.MessageMove, to: owner, page: move,
 		subject:  "Your consent is needed to move {organization}",

@@ -29,7 +29,7 @@ func (s *Service) get(ctx context.Context, at api.At, _ api.None) (api.MoveStatu
 	}
 	shown := api.MoveStatus{State: move.State.String(), Modified: move.Modified.UTCOrNil()}
 	if move.State != directory.MoveNone {
-		shown.Other = new(destinationOf(move.Other))
+		shown.Other, shown.WithinRegion = new(destinationOf(move.Other)), move.Other.Region.ID == s.Region.ID
 	}
 	if move.State == directory.MoveArrived {
 		shown.Tasks = tasks(view, o, &move.Other.Region, &s.Region)

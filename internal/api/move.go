@@ -39,6 +39,8 @@ type MoveStatus struct {
 	Other    *Destination `json:"other,omitempty" doc:"Where it goes, or where it arrived from."`
 	Modified *time.Time   `json:"updated_at,omitempty" label:"since"`
 	Tasks    []MoveTask   `json:"tasks" doc:"What has to be done after the move; listed until the organization has left."`
+
+	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"The other cluster is in the same region."`
 }
 
 // MoveTask is something that does not move by itself.

@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"net/http"
+	"testing"
+
+	"domicile/cmd/domicile/node/services"
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+func TestMove_withinARegionNamesTheCluster(t *testing.T) {
+	one, _ := newCustomer(t)
+	two := newShell(t, func(p *services.Parts) {
+		p.Region.URL, p.Identity.Cluster = "https://us2.example.com", "cluster-2"
+		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
+	})
+	two.run("role", "create", "--id", "billing", "--name", "Billing")
+	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file}
+	one.fails(1, "an owner has to consent", move...)
+	one.consent("us")
+	one.run(move...)
+
+	var status api.MoveStatus
+	if two.json(&status, "move", "get", "acme"); !status.WithinRegion {
+		t.Errorf("the move is %+v", status)
+	}
+	one.answers(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
+}
