@@ -154,7 +154,7 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
 	t.Helper()
 	disk.Full.Store(full)
-	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.Ready(), storage.ErrLow) == full }, nil)
+	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.DiskWarning(), storage.ErrLow) == full }, nil)
 }
 
 // Only one node has room at a time. It must lead, however often the others have handed over before.

@@ -53,6 +53,7 @@ type Node struct {
 	guard      *guard
 	confirmed  confirmations
 	applied    applied
+	readiness  readiness
 
 	intercept func(raftfix.Network) raftfix.Network // set by tests, to delay single requests
 
@@ -252,6 +253,7 @@ func (n *Node) run() {
 	n.work.Go(func() { n.members.form(ctx) })
 	n.work.Go(func() { n.members.tend(ctx) })
 	n.work.Go(func() { n.keepLevel(ctx) })
+	n.work.Go(func() { n.trackReadiness(ctx) })
 	n.work.Go(func() { n.refresh(ctx) })
 	n.work.Go(func() { (&quorum{node: n}).run(ctx) })
 	n.guard.run(ctx, &n.work)

@@ -36,7 +36,8 @@ func (n *Node) Remove(ctx context.Context, id, actor string) error {
 
 // Backup writes an encrypted copy of the ledger to w, as the view shows it. Any node can make it.
 func (n *Node) Backup(w io.Writer, view *state.View) error {
-	if err := storage.WriteBackup(w, view, n.config.Keyring, n.identity); err != nil {
+	// The label must name the key that seals the backup, even if the key ring is reloaded in between.
+	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/release"
 )
@@ -163,19 +164,28 @@ func (n *Node) Digest() (seq uint64, digest string) {
 
 var errNotCaughtUp = errors.New("not caught up with the cluster since start")
 
-// Ready returns nil when this node should get requests, or why not.
+// Ready returns nil when this node should get requests, or why not. It never waits.
 func (n *Node) Ready() error {
 	if n.draining.Load() {
 		return errors.New("draining")
 	}
-	if err := n.storage.Healthy(); err != nil {
+	// If no voter has room, taking all nodes out of the load balancer would only stop the reads too.
+	if err := n.storage.Healthy(); err != nil && (!errors.Is(err, storage.ErrLow) || n.readiness.roomElsewhere.Load()) {
 		return err
 	}
-	n.members.noteJoined()
 	if n.members.removed() {
 		return errors.New("removed from the region; stop it, or " + n.members.wayBack())
 	}
-	return n.confirmedRecently()
+	if err := n.confirmedRecently(); err != nil {
+		return err
+	}
+	if n.members.joining.Load() { // see noteJoined
+		return errNotCaughtUp
+	}
+	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {
+		return fmt.Errorf("waiting for the level to rise from %d to the highest that all members support", level)
+	}
+	return nil
 }
 
 // confirmedRecently returns an error if this node is cut off. It names the cause if that is a certificate.

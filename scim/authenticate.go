@@ -138,7 +138,11 @@ func (e *Engine) moved(move *directory.Move) error {
 		return &Fault{Status: statusUnavailable, RetryAfter: movedSeconds, Detail: "this organization has moved to another cluster at the same address; " +
 			"nothing is lost, try again, and if this stays, tell the service's operator"}
 	}
-	return &Fault{Status: statusMisdirected, Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", to.Name, to.SCIMBase(move.Organization))}
+	where := to.Name
+	if to.ID == e.Region.ID {
+		where = "another cluster in " + to.Name
+	}
+	return &Fault{Status: statusMisdirected, Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", where, to.SCIMBase(move.Organization))}
 }
 
 func inQuotes(name string) string { return `"` + name + `"` }

@@ -20,7 +20,7 @@ func TestMove_withinARegionNamesTheCluster(t *testing.T) {
 	two.run("role", "create", "--id", "billing", "--name", "Billing")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file}
 	one.fails(1, "an owner has to consent", move...)
-	one.consent("us")
+	id := one.consent("us")
 	one.run(move...)
 
 	var status api.MoveStatus
@@ -28,4 +28,5 @@ func TestMove_withinARegionNamesTheCluster(t *testing.T) {
 		t.Errorf("the move is %+v", status)
 	}
 	one.answers(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
+	one.answers(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost, "/scim/v2/"+id+"/Users", "")
 }

@@ -134,6 +134,9 @@ func (n *node) warnings(now time.Time) []string {
 	if problem := n.keys.live.certificateProblem(now); problem != "" {
 		found = append(found, problem)
 	}
+	if err := findAuthorityKey(n.cfg); err != nil {
+		found = append(found, err.Error())
+	}
 	// It may still join: a region that has shrunk keeps its bootstrap_expect.
 	if named, wanted := len(nodesOf(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; named < wanted && !holdsData(n.cfg) {
 		found = append(found, fmt.Sprintf("this node can join a region, but not begin a new one: peer.bootstrap_expect is %d, but "+

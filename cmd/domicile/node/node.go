@@ -123,7 +123,7 @@ func (n *node) open(ctx context.Context) error {
 		Addr: n.cfg.OpsListen, Registry: n.registry, Level: n.level,
 		Live:     []telemetry.Check{{Name: "node", Probe: n.cluster.Live}},
 		Ready:    []telemetry.Check{{Name: "node", Probe: n.cluster.Ready}},
-		Warnings: []telemetry.Check{{Name: "certificate", Probe: n.keys.live.certificateFault}},
+		Warnings: []telemetry.Check{{Name: "certificate", Probe: n.keys.live.certificateFault}, {Name: "disk", Probe: n.cluster.DiskWarning}},
 		Status:   func() any { return n.status() },
 		Digest:   func() any { return digestOf(n.cluster) },
 	})

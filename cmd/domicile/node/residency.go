@@ -36,6 +36,7 @@ func (n *node) describe(from int) ([]byte, error) {
 	return json.Marshal(api.NodeReport{
 		Version: release.Version(), Machine: machine, Volume: volumeOf(n.cfg.DataDir, string(mounts)),
 		KeyringFrom: keyring, Keys: n.keys.keyring.IDs(), ActiveKey: n.keys.keyring.ActiveID(), Resealed: n.cluster.Resealed(),
+		KeyringError:  n.keys.reloads.lastRefusal(),
 		OperatorToken: n.keys.live.operatorHash() != [32]byte{}, Allowed: n.allowed(),
 		Since: n.countsSince, Called: called[min(from, len(called)):min(from+calledAtOnce, len(called))],
 	})

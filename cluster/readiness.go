@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"domicile/cluster/peer"
+	"domicile/fsm/command"
+	"domicile/internal/pause"
+)
+
+const (
+	startInterval = 20 * time.Millisecond  // between two checks of a node that is starting
+	roomInterval  = 500 * time.Millisecond // between two checks of the other voters' disks
+
+	// memberTimeout is how long a member may take to respond before it counts as down.
+	memberTimeout = time.Second
+	// maxLevelWait limits the wait for a level that the leader cannot raise, for example because its disk is full.
+	maxLevelWait = 5 * time.Second
+)
+
+// readiness holds the parts of Ready that need the network or the disk. They are determined in the background, so that
+// Ready never waits.
+type readiness struct {
+	levelSettled  atomic.Bool // since the start, the level was as high as the members allow
+	roomElsewhere atomic.Bool // this node's disk is nearly full, and another voter is ready and has room
+}
+
+// trackReadiness keeps n.readiness current until ctx ends.
+func (n *Node) trackReadiness(ctx context.Context) {
+	for n.members.noteJoined(); n.members.joining.Load() || n.reads.age() > never; n.members.noteJoined() {
+		if pause.For(ctx, startInterval) != nil {
+			return
+		}
+	}
+	if !n.settleLevel(ctx) && ctx.Err() == nil {
+		n.logger.Warn("the level has not risen, although all members support a higher one; this node no longer waits for it")
+	}
+	n.readiness.levelSettled.Store(true)
+	for {
+		n.readiness.roomElsewhere.Store(n.storage.Low() && n.voterHasRoom(ctx))
+		if pause.For(ctx, roomInterval) != nil {
+			return
+		}
+	}
+}
+
+// settleLevel waits until the ledger has the highest level that all members support, and reports whether that happened in
+// time. Writes at a lower level would lack what the later levels record. A member that is down supports no higher level.
+func (n *Node) settleLevel(ctx context.Context) bool {
+	deadline := time.Now().Add(maxLevelWait)
+	for n.fsm.View().Level() < command.MaxLevel {
+		round, cancel := context.WithTimeout(ctx, memberTimeout)
+		supported, _ := n.supported(round)
+		cancel()
+		if supported <= n.fsm.View().Level() {
+			break
+		}
+		if time.Now().After(deadline) || pause.For(ctx, startInterval) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// voterHasRoom reports whether another voter can take this node's requests, writes included.
+func (n *Node) voterHasRoom(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	voters := n.members.voters()
+	results := make(chan bool, len(voters))
+	for _, voter := range voters {
+		if voter.ID == n.self.ID {
+			results <- false
+			continue
+		}
+		go func() {
+			p, err := n.members.progress(ctx, peer.ParseAddress(voter.Address))
+			results <- err == nil && !p.unwritable && !p.unready
+		}()
+	}
+	found := false
+	for range voters {
+		if <-results {
+			found = true
+			cancel()
+		}
+	}
+	return found
+}

@@ -1,0 +1,6 @@
+package cluster
+
+import "context"
+
+// SettleLevel is settleLevel.
+func (n *Node) SettleLevel(ctx context.Context) bool { return n.settleLevel(ctx) }

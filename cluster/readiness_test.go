@@ -1,0 +1,98 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"domicile/cluster"
+	"domicile/cluster/clustertest"
+	"domicile/cluster/storage"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+func TestReady_fullNodeStaysReadyIfNoVoterHasRoom(t *testing.T) {
+	c, disks := onFaultyDisks(t)
+	c.WaitIdle()
+	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	want := func(node int, want error) {
+		t.Helper()
+		clustertest.Eventually(t, fmt.Sprintf("Ready of node %d is %v", node, want),
+			func() bool { return errors.Is(c.Node(node).Ready(), want) }, func() any { return c.Node(node).Ready() })
+	}
+	setFull(t, c.Node(0), disks(0), true)
+	setFull(t, c.Node(1), disks(1), true)
+	want(0, storage.ErrLow)
+	want(1, storage.ErrLow)
+	for i, member := range c.Node(2).Survey(t.Context()) {
+		if member.State == directory.MemberUp && member.DiskFull != (member.Node != c.Name(2)) {
+			t.Errorf("member %d is %+v", i, member)
+		}
+	}
+
+	setFull(t, c.Node(2), disks(2), true)
+	for node := range 3 {
+		want(node, nil)
+		if _, err := c.Node(node).View(t.Context(), state.Local()); err != nil || !has(t, c.Node(node), 1) {
+			t.Errorf("node %d does not serve reads: %v", node, err)
+		}
+	}
+
+	setFull(t, c.Node(2), disks(2), false)
+	want(0, storage.ErrLow)
+	// A voter that takes no requests is no alternative, however much room it has.
+	c.Node(2).Drain()
+	want(0, nil)
+}
+
+func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
+	for _, size := range []int{1, 3} {
+		c := clustertest.New(t, size, clustertest.Options{})
+		clustertest.Eventually(t, "all nodes are ready", func() bool {
+			ready := 0
+			for node := range size {
+				if c.Node(node).Ready() != nil {
+					continue
+				}
+				if level := c.Node(node).Status().Level; level != command.MaxLevel {
+					t.Fatalf("node %d of %d is ready at level %d", node, size, level)
+				}
+				ready++
+			}
+			return ready == size
+		}, nil)
+	}
+}
+
+// Full disks keep the leader from raising the level until a member is down.
+func TestReady_memberThatIsDownDoesNotHoldBackANewRegion(t *testing.T) {
+	c := onFullDisks(t)
+	clustertest.Eventually(t, "a node waits for the level", func() bool {
+		return strings.Contains(fmt.Sprint(c.Node(0).Ready()), "waiting for the level")
+	}, func() any { return c.Node(0).Ready() })
+	c.Kill(c.Followers()[0])
+	for _, node := range c.Running() {
+		if !c.Node(node).SettleLevel(t.Context()) {
+			t.Errorf("node %d waits for a member that is down", node)
+		}
+	}
+	c.WaitReady()
+	if level := c.Node(c.Leader()).Status().Level; level == command.MaxLevel {
+		t.Errorf("the level rose to %d, so nothing was tested", level)
+	}
+}
+
+// onFullDisks starts a new region of three nodes that refuses all writes.
+func onFullDisks(t *testing.T) *clustertest.Cluster {
+	disk := new(cluster.FaultyDisk)
+	disk.Full.Store(true)
+	return clustertest.New(t, 3, clustertest.Options{
+		Start: func(ctx context.Context, config cluster.Config) (*cluster.Node, error) {
+			return cluster.StartOn(ctx, config, disk)
+		},
+	})
+}
