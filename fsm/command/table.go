@@ -17,10 +17,11 @@ const (
 
 	SeventhLevel = wire.SeventhLevel
 	EighthLevel  = wire.EighthLevel
+	NinthLevel   = wire.NinthLevel
 )
 
 // MaxLevel is the newest level that this binary can apply. A node stops at an entry or snapshot above it.
-const MaxLevel = EighthLevel
+const MaxLevel = NinthLevel
 
 // row describes one kind.
 type row struct {
