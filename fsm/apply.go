@@ -259,6 +259,10 @@ func raiseLevel(tx *applying, p *command.RaiseLevel) (command.Result, *directory
 	if tx.state.Level() < command.FourthLevel && p.Level >= command.FourthLevel {
 		tx.handOverConverted()
 	}
+	// A new ledger rises from level 1 in one step. An upgraded ledger rises from its release's level, and its founding time is unknown.
+	if tx.state.Level() == command.FirstLevel && p.Level >= command.NinthLevel {
+		tx.state.SetFounded(tx.now)
+	}
 	begins := tx.state.Level() < command.FifthLevel && p.Level >= command.FifthLevel
 	tx.state.SetLevel(p.Level)
 	if begins {

@@ -9,6 +9,7 @@ import (
 // Levels from which on a ledger takes what came with them; services ask View.Level. New kinds, fields and rules
 // need one that is not released yet: what a released level has never changes.
 const (
+	FirstLevel  = wire.FirstLevel
 	SecondLevel = wire.SecondLevel
 	ThirdLevel  = wire.ThirdLevel
 	FourthLevel = wire.FourthLevel

@@ -19,6 +19,13 @@ func (t *tables) Backup() *directory.Backup { return t.backup }
 // PutBackup replaces it.
 func (s *State) PutBackup(backup *directory.Backup) { s.backup = backup }
 
+// Founded returns when the ledger was bootstrapped, or 0 if that was before level 9. It never changes, and a restore keeps it. So it
+// distinguishes two ledgers with the same cluster id, such as a lost one and the empty one that its nodes bootstrapped afterwards.
+func (t *tables) Founded() directory.Time { return t.founded }
+
+// SetFounded records when the ledger was bootstrapped.
+func (s *State) SetFounded(at directory.Time) { s.founded = at }
+
 // QuietSince is when the region was restored, if nobody has said since that it is the real one: until then it sends nothing to anybody.
 // 0: it is not quiet.
 func (t *tables) QuietSince() directory.Time { return t.quiet }

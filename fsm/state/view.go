@@ -28,6 +28,7 @@ type tables struct {
 	backup   *directory.Backup   // never nil
 	audit    auditLog            // the region's own
 	quiet    directory.Time      // see QuietSince
+	founded  directory.Time      // see Founded
 
 	organizations tree.Of[organizationRow] // by organization id
 	slugs         tree.Of[nameRow]         // by slug

@@ -1,0 +1,41 @@
+package fsm
+
+import (
+	"bytes"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/state"
+)
+
+func TestFounded(t *testing.T) {
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: command.NinthLevel})
+	founded := l.fsm.View().Founded()
+	if founded != l.now {
+		t.Errorf("a new ledger was founded at %d, want %d", founded, l.now)
+	}
+
+	l.now += 1_000_000
+	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
+	var snapshot bytes.Buffer
+	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := state.Restore(&snapshot, home, command.MaxLevel)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := restored.Founded(); got != founded {
+		t.Errorf("the restored ledger was founded at %d, want %d", got, founded)
+	}
+
+	for level := uint64(command.SecondLevel); level < command.NinthLevel; level++ {
+		upgraded := newLedger(t)
+		upgraded.do("", &command.RaiseLevel{Level: level})
+		upgraded.do("", &command.RaiseLevel{Level: command.NinthLevel})
+		if got := upgraded.fsm.View().Founded(); got != 0 {
+			t.Errorf("a ledger that was upgraded from level %d was founded at %d, want 0", level, got)
+		}
+	}
+}
