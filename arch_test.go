@@ -48,10 +48,11 @@ var importTable = map[string][]string{
 	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/remember", "fsm/tree", "fsm/wire"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
 
-	"cluster":         {"cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state", "fsm/wire", "fsm/directory", "internal/..."},
-	"cluster/peer":    {"fsm/command", "fsm/wire", "internal/seal"},
-	"cluster/raftfix": {},
-	"cluster/storage": {"fsm", "fsm/state", "internal/seal"},
+	"cluster":           {"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state", "fsm/wire", "fsm/directory", "internal/..."},
+	"cluster/peer":      {"fsm/command", "fsm/wire", "internal/seal"},
+	"cluster/agreement": {},
+	"cluster/raftfix":   {},
+	"cluster/storage":   {"fsm", "fsm/state", "internal/pause", "internal/seal"},
 
 	"scim":          append([]string{"scim/..."}, serviceImports...),
 	"scim/schema":   {},

@@ -84,8 +84,8 @@ type weighedSnapshot struct {
 
 // Persist implements raft.FSMSnapshot.
 func (s weighedSnapshot) Persist(sink raft.SnapshotSink) error {
-	resting := restingSink{SnapshotSink: sink, stopped: s.backlog.stopped, began: time.Now()}
-	err := s.FSMSnapshot.Persist(&resting)
+	resting := &restingWriter{writer: sink, stopped: s.backlog.stopped, began: time.Now()}
+	err := s.FSMSnapshot.Persist(restingSink{sink, resting})
 	if err == nil {
 		s.backlog.wrote(s.applied, resting.worked)
 	}
@@ -97,17 +97,25 @@ func (b *backlog) wrote(applied int64, took time.Duration) {
 	b.cost.Store(int64(took))
 }
 
-// restingSink rests twice as long as it works, so that requests hardly notice a snapshot, unless the node stops.
 type restingSink struct {
 	raft.SnapshotSink
+	resting *restingWriter
+}
+
+// Write implements io.Writer.
+func (s restingSink) Write(p []byte) (int, error) { return s.resting.Write(p) }
+
+// restingWriter rests twice as long as it and its caller work, so that requests hardly notice them, unless the node stops.
+type restingWriter struct {
+	writer  io.Writer
 	stopped <-chan struct{}
 	began   time.Time // to work, after a rest
 	worked  time.Duration
 }
 
 // Write implements io.Writer.
-func (s *restingSink) Write(p []byte) (int, error) {
-	n, err := s.SnapshotSink.Write(p)
+func (s *restingWriter) Write(p []byte) (int, error) {
+	n, err := s.writer.Write(p)
 	took := time.Since(s.began)
 	s.worked += took
 	select {

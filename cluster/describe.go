@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/hashicorp/raft"
-
-	"domicile/cluster/peer"
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
 )
@@ -18,7 +15,7 @@ func (n *Node) Describe(ctx context.Context, member directory.Member, from int) 
 	}
 	var w wire.Writer
 	w.Uint(uint64(from))
-	body, err := n.callers.Call(ctx, peer.Address{ID: raft.ServerID(member.ID), Host: member.Address}, nil, callDescribe, w.Bytes())
+	body, err := n.callers.Call(ctx, addressOf(&member), nil, callDescribe, w.Bytes())
 	if err != nil {
 		return nil, err
 	}

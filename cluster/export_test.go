@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/cluster/agreement"
 	"domicile/cluster/raftfix"
 	"domicile/cluster/storage"
 	"domicile/fsm"
@@ -79,7 +81,7 @@ func (n *Node) LeadBehind(ctx context.Context, underWay func() bool) error {
 	behind := &reads{
 		onRead: func() {},
 		raft:   n.raft, fsm: fsm.New(state.Identity{}, func(error) {}), self: n.self, leadership: n.leadership,
-		underWay: underWay, ledgerTime: n.ledgerTime, stopped: n.stopped,
+		underWay: underWay, ledgerTime: n.ledgerTime, checkpoint: n.checkpoint, stopped: n.stopped,
 	}
 	_, err := behind.lead(ctx)
 	return err
@@ -102,19 +104,31 @@ func (n *Node) HandOverBlindly(to string) error {
 }
 
 // StartSimulated is Start with a disk and raft requests that the test controls.
-func StartSimulated(config Config, settings storage.Settings, intercept func(raftfix.Network) raftfix.Network) (*Node, error) {
+// An empty release means this one.
+func StartSimulated(config Config, settings storage.Settings, release string, intercept func(raftfix.Network) raftfix.Network) (*Node, error) {
 	n, err := New(config)
 	if err != nil {
 		return nil, err
 	}
-	n.intercept = intercept
+	n.intercept, n.comparisons.release = intercept, cmp.Or(release, n.comparisons.release)
 	return n, n.start(context.Background(), settings)
 }
 
 func (n *Node) Raft() *raft.Raft              { return n.raft }
 func (n *Node) RaftTransport() raft.Transport { return n.transport }
 func (n *Node) Storage() *storage.Storage     { return n.storage }
+func (n *Node) StopRaft() <-chan struct{}     { return n.stopRaft() }
 func (n *Node) FSM() *fsm.FSM                 { return n.fsm }
+
+func (n *Node) Checkpoint() agreement.Checkpoint { return n.checkpoint() }
+
+// Alarmed reports whether the node believes that any data differs.
+func (n *Node) Alarmed() bool {
+	return n.divergence.state() != "" || n.divergence.differsFromLeader.Load()
+}
+
+// Compare starts a comparison of the full state. The node must lead.
+func (n *Node) Compare() error { return appendMarker(n.raft, n.comparisons.release).Error() }
 
 // Fence closes the node's connections, as the end of its process would.
 func (n *Node) Fence() { n.link.Fence() }

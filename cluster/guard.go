@@ -102,7 +102,7 @@ func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 func (g *guard) snapshot(ctx context.Context) {
 	config := g.node.config
 	taken, seq := time.Now(), g.node.fsm.View().Seq()
-	for pause.For(ctx, config.SnapshotInterval) == nil {
+	for pause.For(ctx, config.SnapshotInterval) == nil && !g.node.divergence.excluded() {
 		seen := g.node.fsm.View().Seq()
 		due := g.node.backlog.due(config.SnapshotInterval, config.SnapshotCost)
 		if !due && (time.Since(taken) <= config.SnapshotMaxAge || seen == seq) {

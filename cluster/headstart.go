@@ -21,20 +21,20 @@ type headStarts struct {
 	announced func(raft.ServerID, *raft.AppendEntriesRequest, bool) // hears whether a follower agreed
 
 	mu        sync.Mutex
-	followers map[raft.ServerID]*agreement // guarded by mu
-	committed struct{ index, term uint64 } // the newest entry that is known to be; guarded by mu
-	lastRead  time.Time                    // guarded by mu
+	followers map[raft.ServerID]*followerLog // guarded by mu
+	committed struct{ index, term uint64 }   // the newest entry that is known to be; guarded by mu
+	lastRead  time.Time                      // guarded by mu
 }
 
 // appendEntries is raft's call to a follower.
 type appendEntries func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
 func newHeadStarts(send appendEntries, announced func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *headStarts {
-	return &headStarts{send: send, announced: announced, followers: make(map[raft.ServerID]*agreement)}
+	return &headStarts{send: send, announced: announced, followers: make(map[raft.ServerID]*followerLog)}
 }
 
-// agreement is what a follower has last agreed to.
-type agreement struct {
+// followerLog is what a follower has last agreed to.
+type followerLog struct {
 	next  raft.AppendEntriesRequest // that follows, without its entries
 	to    raft.ServerAddress
 	alive time.Time
@@ -112,7 +112,7 @@ func (s *headStarts) answered(id raft.ServerID, to raft.ServerAddress, args *raf
 	case f == nil && isHeartbeat(args):
 		return
 	case f == nil || f.next.Term < args.Term:
-		f = &agreement{next: *args, to: to}
+		f = &followerLog{next: *args, to: to}
 		s.followers[id] = f
 	case f.next.Term > args.Term:
 		return
@@ -154,9 +154,9 @@ func (s *headStarts) read() {
 const announceFor = 25 * time.Millisecond
 
 // announce tells a follower how much of what it has is committed. raft would wait for its timer, or for the next entries, which the
-// follower writes to its disk first; reads and revocations wait for the follower meanwhile. Only an entry of the agreement's own term
+// follower writes to its disk first; reads and revocations wait for the follower meanwhile. Only an entry of the term in which it agreed
 // counts: a later leader may have replaced what the follower agreed to. Call it with mu held.
-func (s *headStarts) announce(id raft.ServerID, f *agreement) {
+func (s *headStarts) announce(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceFor {
 		return

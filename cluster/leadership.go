@@ -61,7 +61,8 @@ type leadership struct {
 	logger  *slog.Logger
 	metrics *metrics
 	// transfers observes the barrier. Without a barrier no read is confirmed, so no request gets as far as a write.
-	transfers *raftfix.TransferWatch
+	transfers   *raftfix.TransferWatch
+	hasChecksum func() bool
 
 	// established is the term in which this node leads and has committed and applied an entry of its own; 0 when it does
 	// not. It may be cleared late: term compares it with raft's own term. Written under mu.
@@ -144,7 +145,7 @@ func (l *leadership) refresh() {
 func (l *leadership) establish(ctx context.Context) {
 	for ctx.Err() == nil {
 		term, last := l.raft.CurrentTerm(), l.raft.LastIndex()
-		err := await(ctx, l.raft.Barrier(0))
+		err := l.barrier(ctx)
 		l.transfers.Observe(err, term)
 		if err == nil && l.raft.State() == raft.Leader && l.raft.CurrentTerm() == term {
 			l.settled.Store(last)
@@ -160,6 +161,18 @@ func (l *leadership) establish(ctx context.Context) {
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// barrier returns once an entry of this term is applied. With a running checksum, that entry is a marker: nodes can then compare
+// past the point where leadership changed, even if nothing more is written.
+func (l *leadership) barrier(ctx context.Context) error {
+	if !l.hasChecksum() {
+		// The entries before the barrier may raise the level.
+		if err := await(ctx, l.raft.Barrier(0)); err != nil || !l.hasChecksum() {
+			return err
+		}
+	}
+	return await(ctx, appendMarker(l.raft, ""))
 }
 
 // setEstablished does nothing once ctx has ended, so that a term that is over cannot overwrite its successor.

@@ -43,6 +43,7 @@ type membership struct {
 	stable     raft.StableStore
 	leadership *leadership
 	removals   *removals
+	disputed   func() bool // New voters would copy the leader's data, and so decide a dispute.
 	logger     *slog.Logger
 
 	joining atomic.Bool // this node was never a member
@@ -87,6 +88,9 @@ func (s *session) join(ctx context.Context, r *wire.Reader, _ *wire.Writer) erro
 func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	if term, _ := m.leadership.term(); term == 0 {
 		return errNotLeader
+	}
+	if m.disputed() && !listed(m.servers(), joiner.ID) {
+		return unavailable(nil, "%s", errDisputed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, changePatience)
 	defer cancel()
@@ -201,7 +205,7 @@ func (m *membership) relocate(ctx context.Context) bool {
 // promote gives a vote to a member that has kept up for Timing.Promote. raft itself would count a new voter at once, however
 // far behind, and so endanger the quorum.
 func (m *membership) promote(ctx context.Context) {
-	if len(m.voters()) >= maxVoters {
+	if len(m.voters()) >= maxVoters || m.disputed() {
 		return
 	}
 	for _, server := range m.servers() {
@@ -219,7 +223,7 @@ func (m *membership) promote(ctx context.Context) {
 
 // keepsUp reports whether a member without a vote has kept up for long enough.
 func (m *membership) keepsUp(ctx context.Context, server raft.Server) bool {
-	if !m.isCurrent(ctx, server) {
+	if p, obstacle := m.inspect(ctx, server); obstacle != "" || p.Divergence != directory.DivergenceNone {
 		delete(m.steady, server.ID)
 		return false
 	}

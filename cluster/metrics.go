@@ -66,7 +66,17 @@ func (n *Node) gauges() []prometheus.Collector {
 		}
 		return 0
 	}
+	divergence := func(state directory.Divergence) prometheus.Collector {
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
+			Help: "1 while this node's data differs from that of others: it is excluded, or no version has a majority.",
+		}, func() float64 { return truth(n.divergence.state() == state) })
+	}
 	return []prometheus.Collector{
+		divergence(directory.DivergenceExcluded), divergence(directory.DivergenceDisputed), divergence(directory.DivergenceMismatched),
+		gauge("compared_timestamp_seconds", "When all members last had the same full state; 0: not since this node started.", func() float64 {
+			return float64(max(0, n.comparisons.status().equal.Unix()))
+		}),
 		gauge("is_leader", "1 on the leader.", func() float64 { return truth(n.raft.State() == raft.Leader) }),
 		gauge("has_leader", "1 while a leader is known.", func() float64 { return truth(n.leadership.current.Load().known()) }),
 		gauge("ready", "1 while the node should get requests.", func() float64 { return truth(n.Ready() == nil) }),

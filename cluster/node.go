@@ -20,6 +20,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/release"
 	"domicile/internal/seal"
 )
 
@@ -33,11 +34,12 @@ const (
 
 // Node is one raft node of a region. It is safe for concurrent use. It satisfies command.Proposer and state.Viewer.
 type Node struct {
-	config   Config
-	identity seal.Identity
-	self     peer.Address
-	logger   *slog.Logger
-	metrics  *metrics
+	config      Config
+	identity    seal.Identity
+	incarnation string
+	self        peer.Address
+	logger      *slog.Logger
+	metrics     *metrics
 
 	storage    *storage.Storage
 	fsm        *fsm.FSM
@@ -55,6 +57,10 @@ type Node struct {
 	applied    applied
 	readiness  readiness
 
+	divergence  divergence
+	comparisons comparisons
+	keeping     chan struct{} // of capacity 1; full while Keep demotes voters
+
 	intercept func(raftfix.Network) raftfix.Network // set by tests, to delay single requests
 
 	proposals   gate
@@ -66,7 +72,8 @@ type Node struct {
 	leaving     atomic.Bool
 	signedOff   atomic.Bool // see signOff
 
-	stopped  chan struct{} // closed when the node stops for good
+	stopped  chan struct{}          // closed when the node stops for good
+	stopRaft func() <-chan struct{} // shuts raft down; the channel is closed when it no longer uses the disk
 	stopOnce sync.Once
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
@@ -93,6 +100,10 @@ func New(config Config) (*Node, error) {
 		stopped:  stopped,
 		backlog:  backlog{stopped: stopped},
 		notify:   make(chan bool, 16),
+
+		divergence:  divergence{suspects: make(chan struct{}, 1)},
+		comparisons: comparisons{release: release.Version(), requests: make(chan comparisonRequest, 1)},
+		keeping:     make(chan struct{}, 1),
 	}, nil
 }
 
@@ -123,7 +134,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 			err = errors.Join(fmt.Errorf("start node: %w", err), n.close())
 		}
 	}()
-	incarnation, _, err := storage.LoadNodeFile(config.DataDir, n.identity)
+	n.incarnation, _, err = storage.LoadNodeFile(config.DataDir, n.identity)
 	if err != nil {
 		return err
 	}
@@ -134,7 +145,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if config.Advertise == "" {
 		config.Advertise = listener.Addr().String()
 	}
-	n.self = peer.Address{ID: peer.NewServerID(n.identity.Node, incarnation), Host: config.Advertise}
+	n.self = peer.Address{ID: peer.NewServerID(n.identity.Node, n.incarnation), Host: config.Advertise}
 	n.metrics = newMetrics(n)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
@@ -157,8 +168,17 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if err != nil {
 		return err
 	}
+	if n.comparisons.replayed, err = n.storage.Logs.LastIndex(); err != nil {
+		return err
+	}
+	if err := n.loadDivergence(); err != nil {
+		return err
+	}
 	if err := n.startRaft(); err != nil {
 		return err
+	}
+	if n.divergence.excluded() {
+		n.standAside()
 	}
 	n.assemble(joining)
 	n.run()
@@ -172,10 +192,10 @@ func (n *Node) memory() weighedFSM {
 
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
-	memory := toldFSM{weighedFSM: n.memory(), hush: n.transport.hush, starts: n.transport.starts}
+	memory := recordingFSM{toldFSM{weighedFSM: n.memory(), hush: n.transport.hush, starts: n.transport.starts}, n}
 	guarded := n.transport.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
 	logs := aheadLog{LogStore: toldLog{LogStore: guarded, hush: n.transport.hush}, starts: n.transport.starts}
-	snapshots := receivingSnapshots{SnapshotStore: n.storage.Snapshots, installing: &n.installing}
+	snapshots := receivingSnapshots{SnapshotStore: indexedSnapshots{n.storage.Snapshots}, installing: &n.installing}
 	votes := n.transport.ObserveVotes(raftfix.OrderVotes(n.storage.Stable))
 	var err error
 	n.raft, err = raft.NewRaft(n.raftConfig(), memory, logs, votes, snapshots, n.transport)
@@ -183,6 +203,14 @@ func (n *Node) startRaft() error {
 		return fmt.Errorf("start raft: %w", err)
 	}
 	n.transport.Attach(n.raft)
+	n.stopRaft = sync.OnceValue(func() <-chan struct{} {
+		future, done := n.raft.Shutdown(), make(chan struct{})
+		go func() {
+			_ = future.Error() // It is always nil.
+			close(done)
+		}()
+		return done
+	})
 	return nil
 }
 
@@ -211,6 +239,7 @@ func (n *Node) assemble(joining bool) {
 	n.callers = peer.NewCallers(n.link)
 	n.leadership = newLeadership(n.self, n.logger, n.metrics)
 	n.leadership.raft, n.leadership.transfers = n.raft, n.watchTransfers(maxBarrierRejection)
+	n.leadership.hasChecksum = n.hasChecksum
 	n.batcher = &batcher{
 		raft: n.raft, identity: n.identity, limits: n.config.Limits, now: n.config.Now,
 		stamped:   func() directory.Time { return n.fsm.View().At() },
@@ -222,6 +251,7 @@ func (n *Node) assemble(joining bool) {
 	n.reads = &reads{
 		raft: n.raft, fsm: n.fsm, self: n.self, leadership: n.leadership, callers: n.callers,
 		underWay: func() bool { return n.batcher.open.Load() > 0 }, onRead: n.transport.starts.read, ledgerTime: n.batcher.time,
+		checkpoint: n.checkpoint,
 		onTime: func(at directory.Time) {
 			n.clockOffset.Store(int64(at) - n.config.Now().UnixMicro())
 			n.warnOfClock()
@@ -236,6 +266,7 @@ func (n *Node) assemble(joining bool) {
 		config: n.config, identity: n.identity, raft: n.raft, self: n.self, link: n.link, callers: n.callers,
 		contacts: &n.transport.contacts, farewell: n.transport.hush.farewell, stable: n.storage.Stable, leadership: n.leadership, logger: n.logger,
 		removals: &removals{view: n.fsm.View, propose: n.Propose, said: make(map[string]directory.Time)},
+		disputed: n.divergence.disputed,
 		steady:   make(map[raft.ServerID]time.Time), listed: make(map[raft.ServerID]raft.ServerAddress),
 	}
 	n.members.joining.Store(joining)
@@ -255,6 +286,9 @@ func (n *Node) run() {
 	n.work.Go(func() { n.keepLevel(ctx) })
 	n.work.Go(func() { n.trackReadiness(ctx) })
 	n.work.Go(func() { n.refresh(ctx) })
+	n.work.Go(func() { n.watchChecksums(ctx) })
+	n.work.Go(func() { n.scheduleComparisons(ctx) })
+	n.work.Go(func() { n.runComparisons(ctx) })
 	n.work.Go(func() { (&quorum{node: n}).run(ctx) })
 	n.guard.run(ctx, &n.work)
 	n.link.Serve(func(from peer.Conn) { n.serveCalls(ctx, from) }, n.watch.hold)
@@ -287,7 +321,7 @@ func (n *Node) refresh(ctx context.Context) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
 	for {
-		if n.reads.age() >= every/2 && !n.signedOff.Load() {
+		if n.reads.age() >= every/2 && !n.signedOff.Load() && !n.divergence.excluded() {
 			bounded, cancel := context.WithTimeout(ctx, 2*time.Second)
 			_, _ = n.confirmedView(bounded, 0) // its age tells how it went
 			cancel()

@@ -40,6 +40,9 @@ func (n *Node) Backup(w io.Writer, view *state.View) error {
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
+	if n.divergence.excluded() { // It happened while the backup was written.
+		return unavailable(nil, "%s", errExcluded)
+	}
 	return nil
 }
 

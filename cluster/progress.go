@@ -45,6 +45,7 @@ func (s *session) progress(ctx context.Context, r *wire.Reader, w *wire.Writer) 
 	w.Bool(s.node.storage.Healthy() != nil)
 	w.Bool(health.DiskFull)
 	w.Bool(s.node.Ready() != nil)
+	w.Text(string(health.Divergence))
 	return nil
 }
 
@@ -61,31 +62,38 @@ func (m *membership) progress(ctx context.Context, member peer.Address) (progres
 	}
 	p.DiskFree, p.DiskSize, p.unwritable = r.Uint(), r.Uint(), r.Bool()
 	if r.Len() > 0 {
-		p.DiskFull, p.unready = r.Bool(), r.Bool()
-	} else { // up to v0.11, members do not tell a full disk from a stalled one
+		p.DiskFull, p.unready, p.Divergence = r.Bool(), r.Bool(), directory.Divergence(r.Text())
+	} else { // up to v0.12, members do not tell a full disk from a stalled one
 		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().Reserve(p.DiskSize)
 	}
 	return p, r.Err() // newer releases may send more
 }
 
-// follows reports whether the member's log is not far behind one that ends at last.
-func (p progress) follows(last uint64) bool { return p.last+promoteLag >= last }
+// inspect asks a member for its progress. obstacle says why it does not follow this node's log, and is empty if it does.
+func (m *membership) inspect(ctx context.Context, server raft.Server) (p progress, obstacle string) {
+	p, err := m.progress(ctx, peer.ParseAddress(server.Address))
+	switch {
+	case err != nil:
+		return p, "does not answer"
+	case p.Divergence == directory.DivergenceExcluded:
+		return p, "is excluded"
+	case p.last+promoteLag < m.raft.LastIndex():
+		return p, "does not keep up"
+	}
+	return p, ""
+}
 
 // isCurrent reports whether a member answers and its log is not far behind.
 func (m *membership) isCurrent(ctx context.Context, server raft.Server) bool {
-	p, err := m.progress(ctx, peer.ParseAddress(server.Address))
-	return err == nil && p.follows(m.raft.LastIndex())
+	_, obstacle := m.inspect(ctx, server)
+	return obstacle == ""
 }
 
 // obstacle says why a member cannot lead now; empty: it can.
 func (m *membership) obstacle(ctx context.Context, server raft.Server) string {
-	switch p, err := m.progress(ctx, peer.ParseAddress(server.Address)); {
-	case err != nil:
-		return "does not answer"
-	case !p.follows(m.raft.LastIndex()):
-		return "does not keep up"
-	case p.unwritable:
+	p, obstacle := m.inspect(ctx, server)
+	if obstacle == "" && p.unwritable {
 		return "has a full or stalled disk"
 	}
-	return ""
+	return obstacle
 }

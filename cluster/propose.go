@@ -45,6 +45,9 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 			until = deadline
 		}
 	}
+	if n.divergence.excluded() {
+		return command.Result{}, unavailable(nil, "%s", errExcluded)
+	}
 	if !n.proposals.enter() {
 		return command.Result{}, unavailable(errDraining, "this node is shutting down")
 	}
@@ -240,8 +243,11 @@ func (n *Node) admit(p *proposal, forwarded bool) error {
 	return n.batcher.put(p)
 }
 
-// refuseWrites tells why this node, leading, takes no writes: its disk, or a state that lags behind the log.
+// refuseWrites tells why this node, leading, takes no writes: a dispute, its disk, or a state that lags behind the log.
 func (n *Node) refuseWrites() error {
+	if n.divergence.disputed() {
+		return unavailable(nil, "%s", errDisputed)
+	}
 	if err := n.storage.Healthy(); err != nil {
 		return fmt.Errorf("%w: it hands over, because its disk cannot take writes now: %w", errNotLeader, err)
 	}

@@ -32,7 +32,7 @@ func (q *quorum) look(ctx context.Context) {
 		age = time.Since(n.reads.born)
 	}
 	switch {
-	case len(n.members.servers()) == 0 || n.members.removed() || n.signedOff.Load():
+	case len(n.members.servers()) == 0 || n.members.removed() || n.signedOff.Load() || n.divergence.excluded():
 		q.lost = time.Time{}
 	case !q.lost.IsZero() && age < missedAfter:
 		n.logger.Info("a majority of the voters answers again", "lost_for", time.Since(q.lost).Round(time.Millisecond))

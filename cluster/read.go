@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/cluster/agreement"
 	"domicile/cluster/peer"
 	"domicile/fsm"
 	"domicile/fsm/directory"
@@ -28,8 +29,14 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 	if n.signedOff.Load() {
 		return nil, unavailable(nil, "%s", errDraining)
 	}
+	if n.divergence.excluded() {
+		return nil, unavailable(nil, "%s", errExcluded)
+	}
 	if f.IsConfirmed() {
 		return n.confirmedView(ctx, seq)
+	}
+	if n.divergence.differsFromLeader.Load() {
+		return nil, unavailable(nil, "%s", errDiffers)
 	}
 	if seq == 0 {
 		if age := n.reads.age(); age > n.config.Timing.Cutoff {
@@ -44,6 +51,9 @@ func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, erro
 	round, err := n.reads.confirm(ctx)
 	if err != nil {
 		return nil, unavailable(err, "this node could not confirm what it knows; try again")
+	}
+	if err := n.verify(ctx, round.checkpoint); err != nil {
+		return nil, err
 	}
 	view, err := n.viewAt(ctx, max(seq, round.seq))
 	if err != nil {
@@ -83,6 +93,7 @@ type reads struct {
 	underWay   func() bool // commands were proposed here and are not yet answered
 	onRead     func()      // called when this node is asked for a read index
 	ledgerTime func() directory.Time
+	checkpoint func() agreement.Checkpoint
 	onTime     func(directory.Time) // told the leader's ledger time
 	wait       time.Duration
 	stopped    <-chan struct{}
@@ -102,8 +113,8 @@ type round struct {
 	done  chan struct{}
 	asked time.Time // by the first; the round ends a wait later at the latest, so that nobody needs a timer
 	began time.Time
-	seq   uint64
-	err   error
+	readIndex
+	err error
 }
 
 // confirm returns a round that began after the call.
@@ -142,7 +153,7 @@ func (r *reads) run() {
 		r.mu.Unlock()
 		current.began = time.Now()
 		ctx, cancel := context.WithDeadline(context.Background(), current.asked.Add(r.wait))
-		current.seq, current.err = r.confirmUntil(ctx)
+		current.readIndex, current.err = r.confirmUntil(ctx)
 		cancel()
 		r.metrics.readIndexSeconds.Observe(time.Since(current.began).Seconds())
 		close(current.done)
@@ -170,19 +181,19 @@ func (r *reads) caughtUp(done *round) {
 }
 
 // confirmUntil tries until a majority confirms or ctx ends.
-func (r *reads) confirmUntil(ctx context.Context) (uint64, error) {
+func (r *reads) confirmUntil(ctx context.Context) (readIndex, error) {
 	backoff := minRetryPause
 	for {
 		leader := r.leadership.current.Load()
 		err := errNoLeader
 		if leader.known() {
-			var seq uint64
-			if seq, err = r.ask(ctx, leader); err == nil {
-				return seq, nil
+			var index readIndex
+			if index, err = r.ask(ctx, leader); err == nil {
+				return index, nil
 			}
 		}
 		if waitErr := leader.settle(ctx, r.stopped, &backoff); waitErr != nil {
-			return 0, fmt.Errorf("%w: %w", waitErr, err)
+			return readIndex{}, fmt.Errorf("%w: %w", waitErr, err)
 		}
 	}
 }
@@ -193,6 +204,8 @@ type readIndex struct {
 	seq    uint64
 	at     directory.Time
 	voters []string // server addresses
+	// checkpoint is sent from level 9 on. Earlier releases reject a longer response.
+	checkpoint agreement.Checkpoint
 }
 
 func readIndexFields(f wire.Fields, i *readIndex) {
@@ -202,10 +215,18 @@ func readIndexFields(f wire.Fields, i *readIndex) {
 	wire.Texts(f, &i.voters)
 }
 
-func (i *readIndex) encode(w *wire.Writer) { readIndexFields(wire.Into(w), i) }
+func (i *readIndex) encode(w *wire.Writer) {
+	readIndexFields(wire.Into(w), i)
+	if i.checkpoint.Index != 0 {
+		checkpointFields(wire.Into(w), &i.checkpoint)
+	}
+}
 
 func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 	i := wire.Read(r, readIndexFields)
+	if r.Len() > 0 {
+		checkpointFields(wire.From(r), &i.checkpoint)
+	}
 	return *i, r.Done()
 }
 
@@ -216,7 +237,7 @@ func (r *reads) leadNow() (readIndex, bool) {
 	if term == 0 || !r.appliedCommitted() {
 		return readIndex{}, false
 	}
-	index := readIndex{term: term, seq: r.fsm.View().Seq(), at: r.ledgerTime()}
+	index := readIndex{term: term, seq: r.fsm.View().Seq(), at: r.ledgerTime(), checkpoint: r.checkpoint()}
 	for _, server := range r.raft.GetConfiguration().Configuration().Servers {
 		if server.Suffrage == raft.Voter {
 			index.voters = append(index.voters, string(server.Address))
@@ -263,35 +284,31 @@ func (r *reads) lead(ctx context.Context) (readIndex, error) {
 }
 
 // ask makes one try with one leader.
-func (r *reads) ask(ctx context.Context, from *leader) (uint64, error) {
+func (r *reads) ask(ctx context.Context, from *leader) (readIndex, error) {
+	index, err := r.fetch(ctx, from)
+	if err == nil {
+		err = r.poll(ctx, from, index)
+	}
+	if err != nil {
+		return readIndex{}, err
+	}
+	r.onTime(index.at) // A new leader must not keep its predecessor's time either.
+	return index, nil
+}
+
+func (r *reads) fetch(ctx context.Context, from *leader) (readIndex, error) {
 	if from.self {
-		index, err := r.lead(ctx)
-		if err != nil {
-			return 0, err
-		}
-		if err := r.poll(ctx, from, index); err != nil {
-			return 0, err
-		}
-		r.onTime(index.at) // or a new leader would keep what its predecessor said
-		return index.seq, nil
+		return r.lead(ctx)
 	}
 	body, err := r.callers.Call(ctx, from.address, from.changed, callIndex)
 	if err != nil {
-		return 0, err
+		return readIndex{}, err
 	}
 	answer, err := openAnswer(body)
 	if err != nil {
-		return 0, err
+		return readIndex{}, err
 	}
-	index, err := decodeReadIndex(answer)
-	if err != nil {
-		return 0, err
-	}
-	if err := r.poll(ctx, from, index); err != nil {
-		return 0, err
-	}
-	r.onTime(index.at)
-	return index.seq, nil
+	return decodeReadIndex(answer)
 }
 
 // errNewerTerm says that a voter has left the leader's term.

@@ -31,6 +31,8 @@ const (
 	callSilence  peer.Kind = 10 // how long has this member not been confirmed → nanoseconds
 	callSignOff  peer.Kind = 11 // this node serves nobody any more → empty
 	callDescribe peer.Kind = 12 // a position → what Config.Describe says
+	callChecksum peer.Kind = 13 // subject, the caller's checkpoint → whether known, checksum at that index
+	callKeep     peer.Kind = 14 // server id, actor → empty
 )
 
 // session serves one peer's calls.
@@ -54,6 +56,8 @@ var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *
 	callHandOver: (*session).handOver,
 	callSilence:  (*session).silence,
 	callSignOff:  (*session).signOff,
+	callChecksum: (*session).checksum,
+	callKeep:     (*session).keep,
 }
 
 // maxSlowCalls bounds how many slow calls one peer may have under way.

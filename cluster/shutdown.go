@@ -21,7 +21,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	n.Drain()
 	n.leaving.Store(true)
 	empty := n.proposals.close()
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && !n.divergence.excluded() {
 		if err := n.TransferLeadership(ctx); err != nil {
 			n.logger.Warn("nobody took over leadership", "error", err)
 		}
@@ -63,10 +63,10 @@ func (n *Node) close() error {
 			n.cancel()
 		}
 		if n.raft != nil {
-			ctx, cancel := context.WithTimeout(context.Background(), stopPatience)
-			defer cancel()
-			if err := await(ctx, n.raft.Shutdown()); err != nil {
-				failed = fmt.Errorf("stop raft: %w", err)
+			select {
+			case <-n.stopRaft():
+			case <-time.After(stopPatience):
+				failed = fmt.Errorf("stop raft: %w", context.DeadlineExceeded)
 				return // raft still uses the disk: leave it open for the process's end
 			}
 		}

@@ -109,3 +109,16 @@ func (w *world) mustAgree() {
 		return len(digests) == 1
 	})
 }
+
+// mustCompareEqual starts a comparison of the full state, and waits until every node has found all others equal.
+func (w *world) mustCompareEqual() {
+	w.t.Helper()
+	began := time.Now()
+	w.await("a comparison starts", 10*time.Second, func() bool {
+		leader := w.leader()
+		return leader != nil && leader.node().Compare() == nil
+	})
+	w.await("all nodes compare equal", time.Minute, func() bool {
+		return !slices.ContainsFunc(w.all(), func(m *machine) bool { return m.node() == nil || m.node().Status().Compared.Before(began) })
+	})
+}

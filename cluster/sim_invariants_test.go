@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -15,6 +16,8 @@ import (
 // invariants checks the causes of lost writes, which show long before a client could notice an effect.
 type invariants struct {
 	logger *slog.Logger
+	// expectDivergence is set by tests that make nodes differ. In all others, the detector must never raise an alarm.
+	expectDivergence atomic.Bool
 
 	mu        sync.Mutex
 	found     []string
@@ -61,11 +64,14 @@ func (v *invariants) violations() []string {
 // checkNode checks that a node's state has not gone back, and that it has committed the same entries as all others.
 func (v *invariants) checkNode(p *process) {
 	n := p.node.Load()
-	if n == nil || p.killed.Load() {
+	if n == nil || p.killed.Load() || v.expectDivergence.Load() {
 		return
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	if n.Alarmed() {
+		v.violateLocked("%s believes that its data differs", p.machine.name)
+	}
 	seq := n.FSM().View().Seq()
 	if seq < p.seq {
 		v.violateLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
@@ -117,6 +123,15 @@ func (v *invariants) forgetDisk(m *machine) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.disks, m)
+}
+
+// forgetRegion starts the checks afresh for a region that was restored.
+func (v *invariants) forgetRegion() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	clear(v.committed)
+	clear(v.leaders)
+	v.expectDivergence.Store(false)
 }
 
 // checkRequest checks that a term has one leader, which sends nothing from a later term and commits only what it has sent.

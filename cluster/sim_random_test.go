@@ -92,6 +92,9 @@ func runRandomFaults(w *world, plan *dice) {
 		w.retire(m)
 	}
 	w.mustAgree()
+	if settled {
+		w.mustCompareEqual()
+	}
 }
 
 // stopSnapshots keeps a new snapshot from freeing a follower that is stuck. A real node may take none for hours.
@@ -172,6 +175,11 @@ var faultKinds = []faultKind{
 	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
 		if n, to := victim.node(), pick(w.dice, w.all()); n != nil {
 			w.clients.requests.Go(func() { _ = n.HandOver(context.Background(), to.name) }) // It may fail.
+		}
+	}},
+	{"comparison", func(w *world, victim *machine, _ time.Duration) {
+		if n := victim.node(); n != nil {
+			go func() { _ = n.Compare() }() // It fails on a follower, and never returns if the node crashes.
 		}
 	}},
 	{"crash", func(w *world, victim *machine, _ time.Duration) {

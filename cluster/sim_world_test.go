@@ -52,6 +52,7 @@ type world struct {
 // machine is where one node runs, across restarts.
 type machine struct {
 	name, address, dir string
+	release            string // empty for this one
 	credentials        *seal.PeerCredentials
 	founders           []string // the seeds until the region exists
 	process            atomic.Pointer[process]
@@ -229,7 +230,7 @@ func (w *world) start(m *machine) {
 	settings.Faults = simDisk{w, p}
 	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 39, 1 << 40, nil }
 	w.logger.Info("SIM start", "node", m.name)
-	n, err := cluster.StartSimulated(config, settings, func(inner raftfix.Network) raftfix.Network { return simTransport{inner, w, p} })
+	n, err := cluster.StartSimulated(config, settings, m.release, func(inner raftfix.Network) raftfix.Network { return simTransport{inner, w, p} })
 	if err != nil {
 		w.violate("%s does not start: %v", m.name, err)
 		m.process.Store(nil)
@@ -247,7 +248,7 @@ func (w *world) crash(p *process) {
 	w.logger.Info("SIM crash", "node", p.machine.name)
 	n.Fence()
 	w.restarts.Go(func() {
-		_ = n.Raft().Shutdown().Error() // Delayed requests may outlast the timeout of the node's own Shutdown.
+		<-n.StopRaft() // Delayed requests may outlast the timeout of the node's own Shutdown.
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		if err := n.Shutdown(ctx); err != nil {

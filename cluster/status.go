@@ -15,7 +15,6 @@ import (
 	"domicile/cluster/storage"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/release"
 )
 
 // maxReadyAge is how old the newest confirmation of a ready node may be.
@@ -26,28 +25,30 @@ const maxLoopSilence = 30 * time.Second
 
 // Status is what an operator wants to know of a node at a glance.
 type Status struct {
-	Node        string             `json:"node"`
-	ID          string             `json:"id"`
-	Region      string             `json:"region"`
-	Cluster     string             `json:"cluster"`
-	Address     string             `json:"address"`
-	Role        string             `json:"role"`   // leader, follower, candidate or shutdown
-	Leader      string             `json:"leader"` // the leader's node name, "" when none is known
-	Term        uint64             `json:"term"`
-	Last        uint64             `json:"last"`    // newest entry in the log
-	Commit      uint64             `json:"commit"`  // newest entry known to be committed
-	Applied     uint64             `json:"applied"` // newest command entry in the state
-	Seq         uint64             `json:"seq"`     // newest command in the state
-	At          time.Time          `json:"at"`      // newest stamp in the state
-	Level       uint64             `json:"level"`
-	ClockOffset time.Duration      `json:"clock_offset"` // that the ledger's time is ahead of this node's clock, nanoseconds
-	LastContact time.Duration      `json:"last_contact"` // since this node was last confirmed, nanoseconds; -1 for never
-	Draining    bool               `json:"draining"`
-	Removed     bool               `json:"removed"` // this node is no longer a member
-	Quiet       bool               `json:"quiet"`   // the region was restored, and sends nothing yet
-	Ready       string             `json:"ready"`   // "" when ready, or why not
-	Certificate time.Time          `json:"certificate_expires"`
-	Members     []directory.Member `json:"members"`
+	Node        string               `json:"node"`
+	ID          string               `json:"id"`
+	Region      string               `json:"region"`
+	Cluster     string               `json:"cluster"`
+	Address     string               `json:"address"`
+	Role        string               `json:"role"`   // leader, follower, candidate or shutdown
+	Leader      string               `json:"leader"` // the leader's node name, "" when none is known
+	Term        uint64               `json:"term"`
+	Last        uint64               `json:"last"`    // newest entry in the log
+	Commit      uint64               `json:"commit"`  // newest entry known to be committed
+	Applied     uint64               `json:"applied"` // newest command entry in the state
+	Seq         uint64               `json:"seq"`     // newest command in the state
+	At          time.Time            `json:"at"`      // newest stamp in the state
+	Level       uint64               `json:"level"`
+	ClockOffset time.Duration        `json:"clock_offset"` // that the ledger's time is ahead of this node's clock, nanoseconds
+	LastContact time.Duration        `json:"last_contact"` // since this node was last confirmed, nanoseconds; -1 for never
+	Draining    bool                 `json:"draining"`
+	Removed     bool                 `json:"removed"` // this node is no longer a member
+	Quiet       bool                 `json:"quiet"`   // the region was restored, and sends nothing yet
+	Ready       string               `json:"ready"`   // "" when ready, or why not
+	Certificate time.Time            `json:"certificate_expires"`
+	Divergence  directory.Divergence `json:"divergence,omitempty"`
+	Compared    time.Time            `json:"compared,omitzero"` // when all members last had the same full state
+	Members     []directory.Member   `json:"members"`
 }
 
 // Status describes the node as it is now. It never waits.
@@ -73,6 +74,8 @@ func (n *Node) Status() Status {
 		Draining:    n.draining.Load(),
 		Certificate: n.config.Credentials.NotAfter(),
 		Members:     n.Members(),
+		Divergence:  n.divergence.state(),
+		Compared:    n.comparisons.status().equal.UTC(),
 	}
 	if s.LastContact > never {
 		s.LastContact = -1
@@ -117,8 +120,8 @@ const surveyPatience = 500 * time.Millisecond
 
 // health is what this node says of itself.
 func (n *Node) health() directory.Health {
-	h := directory.Health{Version: release.Version(), Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC()}
-	h.DiskFull = n.storage.Low()
+	h := directory.Health{Version: n.comparisons.release, Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC()}
+	h.DiskFull, h.Divergence = n.storage.Low(), n.divergence.state()
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(n.config.DataDir, &disk); err == nil { // else it is not known
 		h.DiskFree, h.DiskSize = disk.Bavail*uint64(disk.Bsize), disk.Blocks*uint64(disk.Bsize)
@@ -128,29 +131,43 @@ func (n *Node) health() directory.Health {
 
 // Survey is Members with their State, Health and Issuer: each is asked at once, and one that does not answer within half a second is down.
 func (n *Node) Survey(ctx context.Context) []directory.Member {
+	return n.survey(ctx, n.askHealth, func(ctx context.Context, m *directory.Member) {
+		m.Issuer, _ = n.link.Issuer(ctx, addressOf(m)) // After an error, it is unknown.
+	})
+}
+
+// surveyHealth is Survey without the issuers, each of which costs a new connection.
+func (n *Node) surveyHealth(ctx context.Context) []directory.Member {
+	return n.survey(ctx, n.askHealth)
+}
+
+// survey runs all questions for all members at once. Each question must set different fields.
+func (n *Node) survey(ctx context.Context, questions ...func(context.Context, *directory.Member)) []directory.Member {
 	ctx, cancel := context.WithTimeout(ctx, surveyPatience)
 	defer cancel()
 	members := n.Members()
 	var asked sync.WaitGroup
 	for i := range members {
-		m := &members[i]
-		address := peer.Address{ID: raft.ServerID(m.ID), Host: m.Address}
-		asked.Go(func() { m.Issuer, _ = n.link.Issuer(ctx, address) }) // or it is unknown
-		asked.Go(func() {
-			if m.Self {
-				m.State, m.Health = directory.MemberUp, n.health()
-				return
-			}
-			p, err := n.members.progress(ctx, address)
-			if err != nil {
-				m.State = directory.MemberDown
-				return
-			}
-			m.State, m.Health = directory.MemberUp, p.Health
-		})
+		for _, question := range questions {
+			asked.Go(func() { question(ctx, &members[i]) })
+		}
 	}
 	asked.Wait()
 	return members
+}
+
+func (n *Node) askHealth(ctx context.Context, m *directory.Member) {
+	if m.Self {
+		m.State, m.Health = directory.MemberUp, n.health()
+	} else if p, err := n.members.progress(ctx, addressOf(m)); err == nil {
+		m.State, m.Health = directory.MemberUp, p.Health
+	} else {
+		m.State = directory.MemberDown
+	}
+}
+
+func addressOf(m *directory.Member) peer.Address {
+	return peer.Address{ID: raft.ServerID(m.ID), Host: m.Address}
 }
 
 // Digest returns the seq of this node's state and the SHA-256 over all of it, in hex. Nodes that have applied the same log
@@ -168,6 +185,12 @@ var errNotCaughtUp = errors.New("not caught up with the cluster since start")
 func (n *Node) Ready() error {
 	if n.draining.Load() {
 		return errors.New("draining")
+	}
+	if err := n.exclusionError(); err != nil {
+		return err
+	}
+	if n.divergence.differsFromLeader.Load() {
+		return errDiffers
 	}
 	// If no voter has room, taking all nodes out of the load balancer would only stop the reads too.
 	if err := n.storage.Healthy(); err != nil && (!errors.Is(err, storage.ErrLow) || n.readiness.roomElsewhere.Load()) {

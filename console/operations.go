@@ -13,7 +13,8 @@ func (s *Service) Operations() []api.Bound {
 	do := api.Do
 	return slices.Concat(s.access.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Bound{
 		api.Bind(do.GetSettings, s.getSettings), api.Bind(do.PutSettings, s.putSettings), api.Bind(do.ListMembers, s.listMembers), api.Bind(do.RemoveMember, s.removeMember),
-		api.Bind(do.AllowMember, s.allowMember), api.Bind(do.TransferLeader, s.transferLeader), api.Bind(do.GetQuiet, s.getQuiet), api.Bind(do.EndQuiet, s.endQuiet),
+		api.Bind(do.AllowMember, s.allowMember), api.Bind(do.KeepMember, s.keepMember),
+		api.Bind(do.TransferLeader, s.transferLeader), api.Bind(do.GetQuiet, s.getQuiet), api.Bind(do.EndQuiet, s.endQuiet),
 		api.Bind(do.GetLastBackup, s.getLastBackup), api.Bind(do.GetBackup, s.getBackup),
 		api.Bind(do.CreateApplication, s.createApplication), api.Bind(do.ListApplications, s.listApplications), api.Bind(do.GetApplication, s.getApplication),
 		api.Bind(do.UpdateApplication, s.updateApplication), api.Bind(do.DeleteApplication, s.deleteApplication),

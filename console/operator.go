@@ -20,6 +20,8 @@ type Operator interface {
 	HandOver(ctx context.Context, to string) error
 	// Remove takes a member, by id or by node name, out of the region; the actor is who wants it.
 	Remove(ctx context.Context, id, actor string) error
+	// Keep decides for the data of one member, by id or by node name, when nodes differ and no version has a majority.
+	Keep(ctx context.Context, id, actor string) error
 	// Backup writes an encrypted copy of the ledger, as the view shows it.
 	Backup(w io.Writer, view *state.View) error
 }
@@ -51,6 +53,10 @@ func (s *Service) removeMember(ctx context.Context, at api.At, _ api.None) (api.
 	return api.None{}, s.deps.Operator.Remove(ctx, at.ID, at.Caller.Actor)
 }
 
+func (s *Service) keepMember(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	return api.None{}, s.deps.Operator.Keep(ctx, at.ID, at.Caller.Actor)
+}
+
 // transferLeader makes another node the leader: a certain one, by its id or its node name, or any. The error is KindNotFound, or
 // KindConflict where no such node may lead.
 func (s *Service) transferLeader(ctx context.Context, _ api.At, in api.Successor) (api.None, error) {
@@ -66,7 +72,7 @@ func (s *Service) transferLeader(ctx context.Context, _ api.At, in api.Successor
 func showMember(m directory.Member) api.Member {
 	shown := api.Member{
 		ID: m.ID, Node: m.Node, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Self: m.Self, State: m.State, Version: m.Version,
-		Seq: m.Seq, DiskFree: m.DiskFree, DiskSize: m.DiskSize, DiskFull: m.DiskFull, Issuer: m.Issuer,
+		Seq: m.Seq, DiskFree: m.DiskFree, DiskSize: m.DiskSize, DiskFull: m.DiskFull, Issuer: m.Issuer, Divergence: string(m.Divergence),
 	}
 	if !m.Certificate.IsZero() {
 		shown.Certificate = &m.Certificate

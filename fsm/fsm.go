@@ -80,8 +80,9 @@ func (f *FSM) publish(index uint64) {
 
 // Applied is what ApplyBatch answers for one entry: a result per command, in order, or why the node stops.
 type Applied struct {
-	Results []command.Result
-	Err     error
+	Results  []command.Result
+	Checksum state.Checksum // of the ledger after the entry
+	Err      error
 }
 
 // Apply implements raft.FSM; it returns an Applied.
@@ -104,7 +105,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			f.halted = fmt.Errorf("apply entry %d: %w", log.Index, err)
 			f.halt(f.halted)
 		}
-		answers[i] = Applied{Results: results, Err: f.halted}
+		answers[i] = Applied{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
 	}
 	// What was applied before a halt is not published: the node is going down.
 	if len(logs) > 0 && f.halted == nil {
@@ -122,6 +123,9 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 			err = fmt.Errorf("fault while applying: %v", fault)
 		}
 	}()
+	if len(data) == 0 && f.state.Level() >= command.NinthLevel {
+		return nil, nil // It only marks an index at which nodes compare their data.
+	}
 	entry, err := command.DecodeEntry(data)
 	if err != nil {
 		return nil, err
@@ -137,6 +141,9 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 		if results[i], err = f.applyCommand(&entry.Commands[i]); err != nil {
 			return nil, err
 		}
+	}
+	if f.state.Level() >= command.NinthLevel {
+		f.state.AddToChecksum(data)
 	}
 	return results, nil
 }

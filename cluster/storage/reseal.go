@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
 
@@ -88,7 +89,7 @@ func (r *resealer) atStart(ctx context.Context) error {
 
 func (r *resealer) follow(ctx context.Context, stable raft.StableStore) {
 	tick, logged := r.config.Settings.tick, ""
-	for delay := tick; sleep(ctx, delay) == nil; {
+	for delay := tick; pause.For(ctx, delay) == nil; {
 		if r.resealed() {
 			delay, logged = tick, ""
 			continue
@@ -204,7 +205,7 @@ func (r *resealer) awaitUnfinished(ctx context.Context) error {
 		path := filepath.Join(r.snapshots.dir, entry.Name())
 		r.config.Logger.Info("waiting for a snapshot that is being written", "path", path)
 		for _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist); _, err = os.Stat(path) {
-			if err := errors.Join(err, sleep(ctx, r.config.Settings.tick)); err != nil {
+			if err := errors.Join(err, pause.For(ctx, r.config.Settings.tick)); err != nil {
 				return err
 			}
 		}
@@ -248,14 +249,4 @@ func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	}
 	_, err = os.Stat(filepath.Join(s.dir, sink.ID())) // raft deletes it as the oldest if the clock went back
 	return err
-}
-
-// sleep waits for d, or returns the error of ctx.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

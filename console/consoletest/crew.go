@@ -46,6 +46,33 @@ func (c *Crew) Survey(context.Context) []directory.Member {
 	return members
 }
 
+// Diverge sets what a member reports about its data.
+func (c *Crew) Diverge(name string, divergence directory.Divergence) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
+}
+
+// Keep implements console.Operator: the other members that differ are excluded.
+func (c *Crew) Keep(_ context.Context, id, _ string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	kept := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
+	switch {
+	case kept < 0:
+		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+	case c.members[kept].Divergence == directory.DivergenceNone:
+		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide")
+	}
+	c.members[kept].Divergence = directory.DivergenceNone
+	for i, member := range c.members {
+		if member.Divergence != directory.DivergenceNone {
+			c.members[i].Divergence = directory.DivergenceExcluded
+		}
+	}
+	return nil
+}
+
 // HandOver implements console.Operator: unless one is named, the next in the list leads.
 func (c *Crew) HandOver(_ context.Context, to string) error {
 	c.mu.Lock()

@@ -23,7 +23,20 @@ type Health struct {
 	DiskFree    uint64    `json:"disk_free,omitempty"`          // bytes, where its data is
 	DiskSize    uint64    `json:"disk_size,omitempty"`
 	DiskFull    bool      `json:"disk_full,omitempty"` // so little is free that it refuses writes
+
+	Divergence Divergence `json:"divergence,omitempty"`
 }
+
+// Divergence says whether a member's data is known to differ from that of other members.
+type Divergence string
+
+// These are the values of Divergence.
+const (
+	DivergenceNone       Divergence = ""
+	DivergenceExcluded   Divergence = "excluded"   // a majority of the voters has other data, and the member serves nothing
+	DivergenceDisputed   Divergence = "disputed"   // running checksums differ without a majority, and writes are stopped
+	DivergenceMismatched Divergence = "mismatched" // full states differ without a majority, and the region keeps serving
+)
 
 // The states of a Member.
 const (

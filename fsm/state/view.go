@@ -29,6 +29,7 @@ type tables struct {
 	audit    auditLog            // the region's own
 	quiet    directory.Time      // see QuietSince
 	founded  directory.Time      // see Founded
+	checksum Checksum
 
 	organizations tree.Of[organizationRow] // by organization id
 	slugs         tree.Of[nameRow]         // by slug

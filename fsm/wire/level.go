@@ -12,5 +12,5 @@ const (
 
 	SeventhLevel = 7 // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
 	EighthLevel  = 8 // v0.9: reference ids, attributes, brands, imports, and what applications choose about their tokens
-	NinthLevel   = 9 // v0.13: when a new ledger was founded
+	NinthLevel   = 9 // v0.13: when a new ledger was founded, the running checksum and its markers
 )

@@ -42,6 +42,11 @@ type regionOf struct {
 	Quiet   api.Quiet
 }
 
+// Has reports whether any node reports this divergence.
+func (r regionOf) Has(divergence string) bool {
+	return slices.ContainsFunc(r.Nodes, func(n node) bool { return n.Divergence == divergence })
+}
+
 // lastBackup is one with who took it.
 type lastBackup struct {
 	api.LastBackup

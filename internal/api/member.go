@@ -21,6 +21,8 @@ type Member struct {
 	DiskSize    uint64     `json:"disk_size,omitempty" label:"-"`
 	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"So little of its disk is free that it refuses writes."`
 	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The CA that signed the certificate it presents to other nodes: the first 16 hex digits of the CA's SHA-256 fingerprint. Not given where it is not known."`
+
+	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Given if its data differs from that of other nodes. excluded: a majority has other data, and the node serves nothing. disputed: no version has a majority, and writes are stopped. mismatched: no version has a majority, and the region keeps serving."`
 }
 
 // Members is a list of them.

@@ -16,7 +16,7 @@ import (
 
 // destructive are the verbs of commands that remove something. Such a command asks for confirmation on a terminal, and requires --yes
 // elsewhere.
-var destructive = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "remove", "rename", "revoke", "take-role", "unfreeze"}
+var destructive = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze"}
 
 // unasked are the destructive commands that were released without a confirmation: scripts run them without --yes.
 var unasked = []string{

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 
@@ -12,9 +13,9 @@ import (
 func newMemberCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := noun[api.Member]{
-		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer",
+		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer, DATA",
 		none:     "The node that answered is no member yet.",
-		computed: map[string]func(*api.Member) string{"ROLE": roleOf, "DISK": diskOf},
+		computed: map[string]func(*api.Member) string{"ROLE": roleOf, "DISK": diskOf, "DATA": dataOf},
 	}
 	remove := say(t, "remove", do.RemoveMember, "", "Node %s is no member any more.")
 	remove.Long = "Removes a node, by name or id, from the region permanently. It is refused while the voters that would remain could\n" +
@@ -22,9 +23,12 @@ func newMemberCommand() *cobra.Command {
 		"joins under its name any more, also with an empty data directory, until domicile member allow."
 	allow := say(t, "allow", do.AllowMember, "", "Node %s may join again, with an empty data directory.")
 	allow.Long = "Lets a node, by name, join again that was removed. Start it with an empty data directory."
+	keep := say(t, "keep", do.KeepMember, "", "The region goes on with the data of %s. Replace the nodes that domicile member list shows as excluded.")
+	keep.Long = "Decides for one node's data when nodes differ and no version has a majority. That node becomes the leader, and writes\n" +
+		"resume. The nodes that differ are excluded: they serve nothing and keep their data directory until you replace them."
 	return group("member", "The nodes of a region", t,
 		list(n, "list", do.ListMembers, "List the nodes, as the one that answers knows them"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
-		newMemberScaleCommand(t))
+		keep, newMemberScaleCommand(t))
 }
 
 // roleOf names what a member does: leader, voter, or learner before it has a vote.
@@ -36,6 +40,14 @@ func roleOf(m *api.Member) string {
 		return "voter"
 	}
 	return "learner"
+}
+
+// dataOf says whether a member's data is known to differ.
+func dataOf(m *api.Member) string {
+	if m.State == "down" {
+		return "-"
+	}
+	return cmp.Or(m.Divergence, "ok")
 }
 
 // diskOf says how much of a member's disk is used, in one word.

@@ -8,6 +8,7 @@ import (
 
 	"domicile/cmd/domicile/node/services"
 	"domicile/console"
+	"domicile/console/consoletest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -60,8 +61,25 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 		}}
 	})
 	lines := strings.Split(s.run("member", "list"), "\n")
-	for i, want := range []string{"DISK ISSUER", "full 0123456789abcdef", "40% fedcba9876543210", "- -"} {
+	for i, want := range []string{"DISK ISSUER DATA", "full 0123456789abcdef ok", "40% fedcba9876543210 ok", "- - ok"} {
 		if !strings.HasSuffix(strings.Join(strings.Fields(lines[i]), " "), want) {
+			t.Errorf("line %q does not end with %q", lines[i], want)
+		}
+	}
+}
+
+func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
+	crew := consoletest.NewCrew("us-1", "us-2", "us-3")
+	s := newShell(t, func(p *services.Parts) { p.Operator = crew })
+	s.fails(1, "nothing to decide", "member", "keep", "us-2", "--yes")
+	crew.Diverge("us-1", directory.DivergenceDisputed)
+	crew.Diverge("us-2", directory.DivergenceDisputed)
+	s.fails(2, "add --yes", "member", "keep", "us-2")
+	s.fails(1, "there is no member", "member", "keep", "us-9", "--yes")
+	s.run("member", "keep", "us-2", "--yes")
+	lines := strings.Split(s.run("member", "list"), "\n")
+	for i, want := range []string{"DATA", "excluded", "ok", "ok"} {
+		if !strings.HasSuffix(strings.TrimSpace(lines[i]), want) {
 			t.Errorf("line %q does not end with %q", lines[i], want)
 		}
 	}

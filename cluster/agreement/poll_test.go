@@ -1,0 +1,53 @@
+package agreement
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// pollOf has one voter for each character: its checksum, or - if it is silent. The node's own checksum is a.
+func pollOf(voters string) Poll {
+	p := Poll{Own: Sum{'a'}}
+	for i, c := range []byte(voters) {
+		p.Votes = append(p.Votes, Vote{Voter: fmt.Sprint(i), Known: c != '-', Sum: Sum{c}})
+	}
+	return p
+}
+
+func TestPoll_needsAMajorityOfAllVoters(t *testing.T) {
+	for voters, want := range map[string]Verdict{
+		"a": Confirmed, "aab": Confirmed, "aa-": Confirmed, "aaabb": Confirmed,
+		"b": Outvoted, "abb": Outvoted, "abbb-": Outvoted,
+		"ab": Split, "ab-": Split, "abc": Split, "aabb": Split, "abb--": Split, "abbcc": Split,
+		"a--": Inconclusive, "aa---": Inconclusive, "---": Inconclusive, "": Inconclusive,
+	} {
+		if got := pollOf(voters).Verdict(); got != want {
+			t.Errorf("%q: verdict %d, want %d", voters, got, want)
+		}
+	}
+}
+
+// Every region of up to seven voters is tried.
+func TestPoll_demotionsNeverOutvoteTheKeptNodeOrLoseTheQuorum(t *testing.T) {
+	hasQuorum := func(p Poll) bool {
+		return len(slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !v.Known })) >= majority(len(p.Votes))
+	}
+	for regions := []string{"a"}; len(regions) > 0; regions = regions[1:] {
+		voters := regions[0]
+		if len(voters) < 7 {
+			regions = append(regions, voters+"a", voters+"b", voters+"c", voters+"-")
+		}
+		p := pollOf(voters)
+		if p.Verdict() == Outvoted {
+			continue
+		}
+		for p.Verdict() != Confirmed {
+			had, demoted := hasQuorum(p), p.NextDemotion()
+			p.Votes = slices.DeleteFunc(p.Votes, func(v Vote) bool { return v.Voter == demoted })
+			if p.Verdict() == Outvoted || had && !hasQuorum(p) || p.count(p.Own) != pollOf(voters).count(p.Own) {
+				t.Fatalf("%q: voter %s is demoted, which leaves %v", voters, demoted, p.Votes)
+			}
+		}
+	}
+}

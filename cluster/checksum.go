@@ -1,0 +1,127 @@
+package cluster
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/agreement"
+	"domicile/fsm"
+	"domicile/fsm/command"
+)
+
+// From level 9 on, the ledger keeps a running checksum of its entries. A node records it for each index, and compares it with
+// the leader's whenever it confirms a read. Indexes are compared, not seqs, because a node that differs may count differently.
+
+// hasChecksum reports whether the ledger keeps a running checksum, which also means that all members know the calls for it.
+func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.NinthLevel }
+
+// appendMarker appends an entry without commands. Unlike raft's barrier, it reaches the state machine, so it gives all nodes an
+// index to compare at. If it names a release, the nodes of that release also compare their full state there.
+func appendMarker(r *raft.Raft, release string) raft.Future {
+	return r.ApplyLog(raft.Log{Extensions: []byte(release)}, 0)
+}
+
+func requestsComparison(log *raft.Log) bool {
+	return log.Type == raft.LogCommand && len(log.Data) == 0 && len(log.Extensions) > 0
+}
+
+// checkpoint returns what this node, as the leader, gives others to compare with. It is zero below level 9.
+func (n *Node) checkpoint() agreement.Checkpoint {
+	if !n.hasChecksum() {
+		return agreement.Checkpoint{}
+	}
+	return n.divergence.history.Latest()
+}
+
+// verify waits until this node has reached the leader's checkpoint, and returns an error if its own checksum differs there.
+func (n *Node) verify(ctx context.Context, leader agreement.Checkpoint) error {
+	if leader.Index == 0 {
+		return nil
+	}
+	d := &n.divergence
+	sum, ok := d.history.At(leader.Index)
+	if !ok {
+		ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
+		defer cancel()
+		if err := d.history.Await(ctx, leader.Index); err != nil {
+			return unavailable(err, "this node is behind its region; try again")
+		}
+		sum, ok = d.history.At(leader.Index)
+	}
+	// A node that has just installed a later snapshot cannot compare. The next confirmation will.
+	if ok {
+		d.differsFromLeader.Store(sum != leader.Sum)
+	}
+	if d.differsFromLeader.Load() {
+		d.suspect()
+		return unavailable(nil, "%s", errDiffers)
+	}
+	return nil
+}
+
+// recordingFSM records the checksum after each entry, and starts the comparisons that markers request.
+type recordingFSM struct {
+	toldFSM
+	node *Node
+}
+
+// Apply implements raft.FSM.
+func (f recordingFSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log})[0] }
+
+// ApplyBatch implements raft.BatchingFSM.
+func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
+	// A view is published only at the end of a batch, so the batch is split after a marker.
+	if i := slices.IndexFunc(logs, requestsComparison); i >= 0 && i < len(logs)-1 {
+		return append(f.ApplyBatch(logs[:i+1]), f.ApplyBatch(logs[i+1:])...)
+	}
+	sum := f.View().Checksum()
+	results := f.toldFSM.ApplyBatch(logs)
+	for i, log := range logs {
+		if applied, ok := results[i].(fsm.Applied); ok {
+			if applied.Err != nil {
+				return results // The node is stopping.
+			}
+			sum = applied.Checksum
+		}
+		f.node.divergence.history.Add(agreement.Checkpoint{Index: log.Index, Sum: sum})
+	}
+	if last := logs[len(logs)-1]; requestsComparison(last) {
+		f.node.comparisons.request(last, f.View())
+	}
+	return results
+}
+
+// Restore implements raft.FSM.
+func (f recordingFSM) Restore(in io.ReadCloser) error {
+	if err := f.toldFSM.Restore(in); err != nil {
+		return err
+	}
+	history := &f.node.divergence.history
+	history.Clear()
+	if wrapper, ok := in.(raft.ReadCloserWrapper); ok {
+		if snapshot, ok := wrapper.WrappedReadCloser().(indexedSnapshot); ok {
+			history.Add(agreement.Checkpoint{Index: snapshot.index, Sum: f.View().Checksum()})
+		}
+	}
+	return nil
+}
+
+// indexedSnapshots passes the index of a snapshot to FSM.Restore, which raft gives only the data.
+type indexedSnapshots struct{ raft.SnapshotStore }
+
+type indexedSnapshot struct {
+	io.ReadCloser
+	index uint64
+}
+
+// Open implements raft.SnapshotStore.
+func (s indexedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, data, err := s.SnapshotStore.Open(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	return meta, indexedSnapshot{data, meta.Index}, nil
+}

@@ -1,0 +1,28 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+func TestComparison_isDueDailyAndSoonAfterAnIncompleteOne(t *testing.T) {
+	began := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	complete := comparison{began: began, equal: began.Add(time.Second)}
+	incomplete := comparison{began: began, equal: began.Add(-24 * time.Hour)}
+	tests := map[string]struct {
+		latest  comparison
+		elapsed time.Duration
+		due     bool
+	}{
+		"none since the start":    {comparison{}, 0, true},
+		"complete, hours ago":     {complete, 23 * time.Hour, false},
+		"complete, a day ago":     {complete, 24 * time.Hour, true},
+		"still running":           {incomplete, time.Minute, false},
+		"incomplete, minutes ago": {incomplete, 10 * time.Minute, true},
+	}
+	for name, test := range tests {
+		if got := test.latest.due(began.Add(test.elapsed)); got != test.due {
+			t.Errorf("%s: due = %v", name, got)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/agreement"
+	"domicile/cluster/peer"
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+// Keep decides for the data of one voter when nodes differ and no version has a majority. id is a node's name or a Member.ID.
+// That node becomes the leader and demotes other voters until its version has a majority. The nodes that differ then exclude
+// themselves, and the others get their votes back.
+//
+// The error is KindNotFound if there is no such member, and KindConflict if there is nothing to decide or the node cannot be kept.
+func (n *Node) Keep(ctx context.Context, id, actor string) error {
+	members := n.surveyHealth(ctx)
+	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
+	if i < 0 {
+		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+	}
+	switch kept := members[i]; {
+	case n.divergence.excluded():
+		return unavailable(nil, "%s; send the request to another node", errExcluded)
+	case kept.State != directory.MemberUp:
+		return directory.Errorf(directory.KindConflict, "", "%s does not respond", kept.Node)
+	case kept.Divergence == directory.DivergenceExcluded:
+		return directory.Errorf(directory.KindConflict, "", "%s is excluded, because a majority of the voters has other data", kept.Node)
+	case kept.Divergence == directory.DivergenceNone:
+		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide: %s knows of no difference that lacks a majority", kept.Node)
+	}
+	id = members[i].ID
+	if err := n.HandOver(ctx, id); err != nil {
+		return err
+	}
+	var w wire.Writer
+	w.Text(id)
+	w.Text(actor)
+	_, err := n.onLeader(ctx, func(ctx context.Context) error { return n.prevail(ctx, id, actor) }, callKeep, w.Bytes())
+	return err
+}
+
+// keep serves callKeep.
+func (s *session) keep(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+	id, actor := r.Text(), r.Text()
+	if err := r.Err(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, changePatience)
+	defer cancel()
+	return s.node.prevail(ctx, id, actor)
+}
+
+// prevail demotes voters until a majority has this node's data. The node must be the leader and have the given id.
+func (n *Node) prevail(ctx context.Context, id, actor string) error {
+	if term, _ := n.leadership.term(); term == 0 || id != string(n.self.ID) {
+		return errNotLeader
+	}
+	select {
+	case n.keeping <- struct{}{}: // Two runs would each demote by a poll that the other has outdated.
+		defer func() { <-n.keeping }()
+	case <-ctx.Done():
+		return unavailable(ctx.Err(), "another request to keep this node is still running")
+	}
+	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
+	for _, s := range []subject{subjectEntries, subjectState} {
+		for n.divergence.splitAt(s).Load() != 0 {
+			if err := n.demoteNext(ctx, s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// demoteNext demotes one voter, or ends the dispute if this node has a majority.
+func (n *Node) demoteNext(ctx context.Context, s subject) error {
+	own, ok := n.arguable(s)
+	if !ok {
+		return unavailable(nil, "the node is still computing its checksum; try again")
+	}
+	poll := n.pollMembers(ctx, s, own, n.members.voters(), nil)
+	switch verdict := poll.Verdict(); {
+	case ctx.Err() != nil:
+		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
+	case verdict == agreement.Confirmed:
+		n.setSplit(s, 0)
+		return nil
+	case verdict == agreement.Outvoted:
+		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has other data than %s", n.identity.Node)
+	}
+	demoted := raft.ServerID(poll.NextDemotion())
+	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
+		return unavailable(err, "%s could not be demoted; try again", peer.NodeName(demoted))
+	}
+	n.logger.Warn("demoted a voter that does not confirm this node's data", "member", peer.NodeName(demoted))
+	return nil
+}

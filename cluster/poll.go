@@ -1,0 +1,119 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/agreement"
+	"domicile/cluster/peer"
+	"domicile/fsm/wire"
+)
+
+// A subject is what a poll compares. Its values go over the wire.
+type subject uint64
+
+const (
+	subjectEntries subject = 1 // the running checksum
+	subjectState   subject = 2 // the digest of the full state at a marker
+)
+
+const (
+	pollTimeout = 500 * time.Millisecond
+	// pollWait is how long a member waits to reach the index of a poll. It leaves time for the response.
+	pollWait = pollTimeout - 100*time.Millisecond
+)
+
+// latest returns this node's newest checkpoint of a subject, or the zero value.
+func (n *Node) latest(s subject) agreement.Checkpoint {
+	if s == subjectEntries {
+		return n.checkpoint()
+	}
+	return n.comparisons.status().result
+}
+
+// pollMembers asks members for their checksum at the index of own. It returns when all have responded or timed out, or as soon
+// as done says so.
+func (n *Node) pollMembers(
+	ctx context.Context, s subject, own agreement.Checkpoint, members []raft.Server, done func(agreement.Poll) bool,
+) agreement.Poll {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	poll := agreement.Poll{Own: own.Sum}
+	votes := make(chan agreement.Vote, len(members))
+	for _, member := range members {
+		poll.Votes = append(poll.Votes, agreement.Vote{Voter: string(member.ID)})
+		go func() { votes <- n.requestVote(ctx, s, own, member) }()
+	}
+	for range members {
+		vote := <-votes
+		poll.Votes[slices.IndexFunc(poll.Votes, func(v agreement.Vote) bool { return v.Voter == vote.Voter })] = vote
+		if done != nil && done(poll) {
+			break
+		}
+	}
+	return poll
+}
+
+func hasMajority(p agreement.Poll) bool {
+	verdict := p.Verdict()
+	return verdict == agreement.Confirmed || verdict == agreement.Outvoted
+}
+
+func (n *Node) requestVote(ctx context.Context, s subject, own agreement.Checkpoint, member raft.Server) agreement.Vote {
+	vote := agreement.Vote{Voter: string(member.ID)}
+	if member.ID == n.self.ID {
+		vote.Known, vote.Sum = true, own.Sum
+		return vote
+	}
+	var w wire.Writer
+	w.Uint(uint64(s))
+	checkpointFields(wire.Into(&w), &own)
+	body, err := n.callers.Call(ctx, peer.ParseAddress(member.Address), nil, callChecksum, w.Bytes())
+	if err != nil {
+		return vote
+	}
+	r, err := openAnswer(body)
+	if err != nil {
+		return vote
+	}
+	known := r.Bool()
+	r.Fixed(vote.Sum[:])
+	vote.Known = known && r.Err() == nil // Later releases may send more.
+	return vote
+}
+
+func checkpointFields(f wire.Fields, c *agreement.Checkpoint) {
+	wire.Uint(f, &c.Index)
+	f.Fixed(c.Sum[:])
+}
+
+// checksum serves callChecksum. The request has the caller's checksum, which is how a leader that differs finds out.
+func (s *session) checksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+	asked, theirs := subject(r.Uint()), wire.Read(r, checkpointFields)
+	if err := r.Err(); err != nil {
+		return err
+	}
+	var sum agreement.Sum
+	var known bool
+	switch d := &s.node.divergence; asked {
+	case subjectEntries:
+		ctx, cancel := context.WithTimeout(ctx, pollWait)
+		defer cancel()
+		_ = d.history.Await(ctx, theirs.Index) // After a timeout, the checksum is unknown.
+		if sum, known = d.history.At(theirs.Index); known && sum != theirs.Sum {
+			d.suspect()
+		}
+	case subjectState:
+		own := s.node.latest(subjectState)
+		sum, known = own.Sum, own.Index == theirs.Index
+	default:
+		return fmt.Errorf("subject %d is unknown to this release", asked)
+	}
+	w.Bool(known)
+	w.Fixed(sum[:])
+	return nil
+}

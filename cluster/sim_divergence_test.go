@@ -1,0 +1,388 @@
+package cluster_test
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster"
+	"domicile/cluster/clustertest"
+	"domicile/cluster/storage"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// forkLog makes one write through the leader, and gives each group of followers another entry in its place. The seq stays
+// equal on all nodes, as it did under raft issue 695.
+func (w *world) forkLog(groups ...[]*machine) {
+	w.t.Helper()
+	w.expectDivergence.Store(true)
+	leader := w.leader().node()
+	index := leader.Raft().LastIndex() + 1
+	w.faults.add(fault{request: func(m message, send func() error) error {
+		args, ok := m.args.(*raft.AppendEntriesRequest)
+		group := slices.IndexFunc(groups, func(g []*machine) bool {
+			return slices.ContainsFunc(g, func(member *machine) bool { return member.name == m.to })
+		})
+		if ok && group >= 0 && len(args.Entries) > 0 && args.Entries[0].Index == index {
+			forged := *args.Entries[0]
+			forged.Data = bytes.ReplaceAll(forged.Data, []byte("Organization -1"), []byte("Organization -"+string(rune('2'+group))))
+			args.Entries = append([]*raft.Log{&forged}, args.Entries[1:]...)
+		}
+		return send()
+	}})
+	if _, err := leader.Propose(context.Background(), clustertest.CreateOrganization(-1)); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// forkState changes the state of an idle node but not its running checksum, like divergence from before the upgrade.
+func (w *world) forkState(m *machine, variant uint64) {
+	w.t.Helper()
+	w.expectDivergence.Store(true)
+	memory := m.node().FSM()
+	var before, after bytes.Buffer
+	must(memory.View().Snapshot(&before))
+	changed, err := state.Restore(&before, memory.View().Identity(), command.MaxLevel)
+	must(err)
+	changed.PutBackup(&directory.Backup{At: 1, Seq: variant})
+	must(changed.Publish().Snapshot(&after))
+	must(memory.Restore(io.NopCloser(&after)))
+}
+
+func (w *world) awaitDivergence(limit time.Duration, want directory.Divergence, machines ...*machine) {
+	w.t.Helper()
+	w.await("the divergence is "+string(want), limit, func() bool {
+		return !slices.ContainsFunc(machines, func(m *machine) bool { return m.node() == nil || m.node().Status().Divergence != want })
+	})
+}
+
+func (w *world) mustServeNothing(m *machine) {
+	w.t.Helper()
+	n := m.node()
+	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
+		if _, err := n.View(context.Background(), freshness); directory.KindOf(err) != directory.KindUnavailable {
+			w.t.Errorf("%s returns a view: %v", m.name, err)
+		}
+	}
+	if w.write(m) || n.Backup(io.Discard, n.FSM().View()) == nil || n.Raft().State() != raft.Shutdown {
+		w.t.Errorf("%s still writes, takes backups or runs raft", m.name)
+	}
+	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "move its data directory aside") || n.Live() != nil {
+		w.t.Errorf("%s: Ready() = %v, Live() = %v", m.name, err, n.Live())
+	}
+}
+
+func (w *world) replace(machines ...*machine) {
+	w.t.Helper()
+	for _, m := range machines {
+		w.kill(m)
+		w.wipe(m)
+		w.revive(m)
+	}
+	w.await("all nodes vote", 30*time.Second, func() bool { return allVote(w) })
+}
+
+func (w *world) restart(machines ...*machine) {
+	for _, m := range machines {
+		w.kill(m)
+	}
+	for _, m := range machines {
+		w.revive(m)
+	}
+}
+
+func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, third := w.three()
+		w.forkLog([]*machine{odd})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.mustServeNothing(odd)
+		w.mustServe(time.Second, leader, third)
+		for _, member := range third.node().Survey(context.Background()) {
+			if excluded := member.Divergence == directory.DivergenceExcluded; excluded != (member.Node == odd.name) {
+				w.t.Errorf("member %s has the divergence %q", member.Node, member.Divergence)
+			}
+		}
+		if err := leader.node().HandOver(context.Background(), odd.name); err == nil || !strings.Contains(err.Error(), "is excluded") {
+			w.t.Errorf("transfer to the excluded node: %v", err)
+		}
+
+		last := odd.node().Raft().LastIndex()
+		w.restart(odd)
+		w.mustServe(time.Second, leader)
+		time.Sleep(3 * time.Second)
+		w.mustServeNothing(odd)
+		if now := odd.node().Raft().LastIndex(); now != last {
+			w.t.Errorf("the log of the excluded node changed from %d to %d entries", last, now)
+		}
+
+		w.replace(odd)
+		w.mustAgree()
+	})
+}
+
+func TestDivergence_confirmedReadNeverShowsTheOtherEntry(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		_, odd, _ := w.three()
+		w.forkLog([]*machine{odd})
+		if w.read(odd) {
+			w.t.Error("the node that differs served a confirmed read")
+		}
+		if _, err := odd.node().View(context.Background(), state.Local()); err == nil {
+			w.t.Error("it serves local views after it has noticed")
+		}
+	})
+}
+
+func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		odd, second, third := w.three()
+		w.forkLog([]*machine{second, third})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.mustServeNothing(odd)
+		w.mustServe(3*time.Second, second, third)
+	})
+}
+
+// The node has a command where the others have the entry with which raft begins a term, and nothing is written afterwards.
+func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.expectDivergence.Store(true)
+		_, successor, odd := w.three()
+		view := odd.node().FSM().View()
+		extra := command.Entry{Region: view.Identity().Region, Cluster: view.Identity().Cluster, At: view.At() + 1}
+		w.faults.add(fault{request: func(m message, send func() error) error {
+			if args, ok := m.args.(*raft.AppendEntriesRequest); ok && m.to == odd.name {
+				args.Entries = slices.Clone(args.Entries)
+				for i, entry := range args.Entries {
+					if entry.Type == raft.LogNoop {
+						args.Entries[i] = &raft.Log{Index: entry.Index, Term: entry.Term, Type: raft.LogCommand, Data: extra.Encode()}
+					}
+				}
+			}
+			return send()
+		}})
+		w.elect(successor)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+	})
+}
+
+// The node's checksum comes from its snapshot alone, because it has no later entry.
+func TestDivergence_isFoundAfterARestartFromASnapshot(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		_, odd, _ := w.three()
+		w.forkLog([]*machine{odd})
+		n := odd.node()
+		for n.FSM().Index() < n.Raft().LastIndex() || n.FSM().Index() < w.leader().node().FSM().Index() {
+			time.Sleep(100 * time.Microsecond)
+		}
+		if err := n.Raft().Snapshot().Error(); err != nil {
+			w.t.Log(err) // It has noticed first. The log then has the entry.
+		}
+		w.kill(odd)
+		must(storage.Exclusion{Incarnation: "another"}.Write(odd.dir))
+		w.revive(odd)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+	})
+}
+
+func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
+		leader, lagging, _ := w.three()
+		w.kill(lagging)
+		for range 3 {
+			w.mustServe(time.Second, leader)
+		}
+		must(leader.node().Raft().Snapshot().Error())
+		w.revive(lagging)
+		w.await("it serves a read", 15*time.Second, func() bool { return w.read(lagging) })
+		if n := lagging.node(); n.FSM().Restores() != 1 || n.Checkpoint() != leader.node().Checkpoint() {
+			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().Restores(), n.Checkpoint(), leader.node().Checkpoint())
+		}
+	})
+}
+
+func TestDivergence_withoutAMajorityStopsWritesUntilAVoterReturns(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, absent := w.three()
+		w.kill(absent)
+		w.forkLog([]*machine{odd})
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, odd)
+		_, err := leader.node().Propose(context.Background(), clustertest.CreateOrganization(-9))
+		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "different data") {
+			w.t.Errorf("a write during the dispute: %v", err)
+		}
+		if !w.read(leader) || w.read(odd) {
+			w.t.Error("reads must go on at the leader, and only there")
+		}
+
+		joiner := w.addMachine()
+		w.start(joiner)
+		time.Sleep(5 * time.Second)
+		if len(leader.node().Members()) != 3 {
+			w.t.Error("a node joined during the dispute")
+		}
+		w.retire(joiner)
+
+		w.revive(absent)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.mustServe(time.Second, leader, absent)
+	})
+}
+
+func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, kept, third := w.three()
+		if err := leader.node().Keep(context.Background(), kept.name, "operator"); directory.KindOf(err) != directory.KindConflict {
+			w.t.Errorf("Keep in a healthy region: %v", err)
+		}
+		for _, m := range w.all() { // After the restart, the nodes first agree on this older state.
+			must(m.node().Raft().Snapshot().Error())
+		}
+		w.forkLog([]*machine{kept}, []*machine{third})
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, w.all()...)
+		_, want := kept.node().Digest()
+		time.Sleep(100 * time.Millisecond) // The nodes store the dispute.
+
+		w.restart(w.all()...)
+		for range 1000 {
+			w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, w.all()...)
+			time.Sleep(time.Millisecond)
+		}
+		if w.write(leader) || w.write(kept) {
+			w.t.Error("a restart ended the dispute")
+		}
+		if err := third.node().Keep(context.Background(), "nobody", "operator"); directory.KindOf(err) != directory.KindNotFound {
+			w.t.Errorf("Keep of an unknown node: %v", err)
+		}
+
+		results := make(chan error)
+		for _, via := range w.all() {
+			go func() { results <- via.node().Keep(context.Background(), kept.name, "operator") }()
+		}
+		if errs := []error{<-results, <-results, <-results}; !slices.Contains(errs, nil) {
+			w.t.Fatalf("Keep: %v", errs)
+		}
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader, third)
+		if _, got := kept.node().Digest(); got != want {
+			w.t.Error("the kept node's data changed")
+		}
+		w.mustServe(time.Second, kept)
+		w.replace(leader, third)
+		w.mustAgree()
+	})
+}
+
+// Two of five voters are down, and the operator keeps the version that only one of the other three has.
+func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.found(5)
+		leader := w.leader()
+		others := w.without(leader)
+		kept, ally, down := others[0], others[1], others[2:]
+		for _, m := range down {
+			w.kill(m)
+		}
+		w.forkLog([]*machine{kept})
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, kept, ally)
+		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader, ally)
+		w.mustServe(time.Second, kept)
+
+		w.faults.clear()
+		for _, m := range down {
+			w.revive(m)
+		}
+		w.await("the voters that were down vote again", 30*time.Second, func() bool { return voters(kept) == 3 })
+		w.mustServe(time.Second, down...)
+	})
+}
+
+func TestDivergence_fullComparisonExcludesTheMinority(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		odd, second, third := w.three()
+		w.forkState(odd, 1)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.mustServeNothing(odd)
+		w.mustServe(3*time.Second, second, third)
+		w.await("the others agree", 5*time.Second, func() bool { return !second.node().Status().Compared.IsZero() })
+	})
+}
+
+func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, kept, third := w.three()
+		w.forkState(kept, 1)
+		w.forkState(third, 2)
+		w.awaitDivergence(15*time.Second, directory.DivergenceMismatched, w.all()...)
+		w.mustServe(time.Second, w.all()...)
+		if err := third.node().Ready(); err != nil || !leader.node().Status().Compared.IsZero() {
+			w.t.Errorf("Ready() = %v; compared at %s", err, leader.node().Status().Compared)
+		}
+
+		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader, third)
+		w.mustServe(time.Second, kept)
+	})
+}
+
+func TestDivergence_fullComparisonWaitsForOneRelease(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, other, _ := w.three()
+		w.kill(other)
+		other.release = "v99"
+		w.revive(other)
+		w.await("it has caught up", 5*time.Second, func() bool { return w.read(other) })
+		w.forkState(other, 1)
+		last := leader.node().Raft().LastIndex()
+		time.Sleep(25 * time.Second)
+		if leader.node().Raft().LastIndex() != last {
+			w.t.Error("the leader started a comparison")
+		}
+
+		// The node was upgraded after the leader had asked.
+		must(leader.node().Compare())
+		time.Sleep(3 * time.Second)
+		w.awaitDivergence(time.Millisecond, directory.DivergenceNone, w.all()...)
+	})
+}
+
+func TestDivergence_restoredRegionRaisesNoAlarm(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		_, odd, _ := w.three()
+		w.forkLog([]*machine{odd})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		for _, m := range w.all() {
+			w.kill(m)
+		}
+		for _, m := range w.without(odd) {
+			w.wipe(m)
+		}
+		// The operator overrules the majority, and restores from the excluded node's disk.
+		_, err := cluster.RestoreData(context.Background(), w.config(odd), odd.dir, func(storage.BackupSummary) error { return nil })
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		w.forgetRegion()
+		w.faults.clear()
+		for _, m := range w.all() {
+			w.revive(m)
+		}
+		w.mustServe(10*time.Second, w.all()...)
+		w.mustAgree()
+		w.mustCompareEqual()
+	})
+}

@@ -1,0 +1,50 @@
+package storage
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+const exclusionFile = "excluded.json"
+
+// Exclusion records that a node's data differs from that of the majority, so that it stays out of service after a restart.
+type Exclusion struct {
+	// Incarnation is that of node.json. A restore from this directory creates a new one, which ends the exclusion.
+	Incarnation string    `json:"incarnation"`
+	Time        time.Time `json:"time"`
+	Reason      string    `json:"reason"`
+}
+
+// Write stores the exclusion in a data directory.
+func (e Exclusion) Write(dir string) error {
+	raw, err := json.MarshalIndent(e, "", "  ")
+	if err != nil {
+		return err
+	}
+	return writeDurably(filepath.Join(dir, exclusionFile), append(raw, '\n'))
+}
+
+// ReadExclusion returns the exclusion of an incarnation, or nil if it has none.
+func ReadExclusion(dir, incarnation string) (*Exclusion, error) {
+	path := filepath.Join(dir, exclusionFile)
+	raw, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var e Exclusion
+	if err == nil {
+		err = json.Unmarshal(raw, &e)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w; this node was excluded from its region, so replace it", path, err)
+	}
+	if e.Incarnation != incarnation {
+		return nil, nil
+	}
+	return &e, nil
+}

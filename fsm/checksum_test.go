@@ -1,0 +1,49 @@
+package fsm
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/fsm/command"
+	"domicile/fsm/state"
+)
+
+func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: command.EighthLevel})
+	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}
+	if !seen[state.Checksum{}] {
+		t.Error("a ledger of level 8 has a checksum, which its release cannot read")
+	}
+	for range 2 {
+		l.do("", &command.RaiseLevel{Level: command.NinthLevel})
+		if sum := l.fsm.View().Checksum(); seen[sum] {
+			t.Errorf("an entry did not change the checksum %x", sum)
+		}
+		seen[l.fsm.View().Checksum()] = true
+	}
+
+	var snapshot bytes.Buffer
+	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := state.Restore(&snapshot, home, command.MaxLevel)
+	if err != nil || restored.Checksum() != l.fsm.View().Checksum() {
+		t.Errorf("the snapshot lost the checksum: %v", err)
+	}
+}
+
+func TestMarker_changesNothingAndNeedsLevelNine(t *testing.T) {
+	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
+	if applied := New(home, func(error) {}).Apply(marker).(Applied); applied.Err == nil {
+		t.Error("a ledger of level 1 accepts an empty entry")
+	}
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: command.NinthLevel})
+	before := l.fsm.View().Digest()
+	if applied := l.fsm.Apply(marker).(Applied); applied.Err != nil || l.fsm.View().Digest() != before {
+		t.Errorf("the marker changed the ledger, or failed: %v", applied.Err)
+	}
+}
