@@ -31,6 +31,8 @@ type Config struct {
 	// whose addresses come first among Seeds and Advertise in alphabetical order. All founders need the same seeds. 1
 	// founds a cluster of this node alone; 0, the default, only ever joins. A node that holds data ignores it.
 	BootstrapExpect int
+	// BootstrapCheck can keep the region from bootstrapping; default: nothing does.
+	BootstrapCheck *BootstrapCheck
 
 	Credentials *seal.PeerCredentials
 	Keyring     *seal.Keyring

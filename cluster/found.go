@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
+	"domicile/fsm/directory"
 	"domicile/fsm/wire"
 	"domicile/internal/pause"
 )
@@ -39,6 +41,12 @@ const wantPlaces = 1
 func (s *session) hello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	m := s.node.members
 	i := m.introduce()
+	if i.members == 0 {
+		// No founder bootstraps while a seed fails this call, not even a founder of an earlier release.
+		if err := m.config.BootstrapCheck.vote(); err != nil {
+			return err
+		}
+	}
 	w.Text(string(i.self.Server()))
 	w.Uint(uint64(i.members)) //nolint:gosec // a count
 	w.Uint(uint64(i.expect))  //nolint:gosec // not negative
@@ -161,25 +169,39 @@ func (m *membership) form(ctx context.Context) {
 // formOnce asks the seeds, and the members that this node knows, and acts on what they say. A member comes here when its
 // address has changed.
 func (m *membership) formOnce(ctx context.Context, member bool) error {
-	met, failed := m.meetAll(ctx)
-	known := false
+	met, objected, failed := m.meetAll(ctx)
+	known := member
 	for _, i := range met {
 		known = known || i.members > 0
-		if i.members > 0 && i.leader.ID != "" && i.leader.ID != m.self.ID {
-			return m.askToJoin(ctx, i.leader)
-		}
 	}
-	if known || member {
+	check := m.config.BootstrapCheck
+	if known {
+		check.report(nil, m.logger)
+		for _, i := range met {
+			if i.members > 0 && i.leader.ID != "" && i.leader.ID != m.self.ID {
+				return m.askToJoin(ctx, i.leader)
+			}
+		}
 		return errors.Join(errors.New("the members that answer have no leader"), failed)
 	}
-	if failed != nil && m.config.BootstrapExpect > 0 {
-		return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", failed)
+	objected = cmp.Or(check.run(ctx), objected)
+	if failed != nil {
+		// The silent seed may hold the data, so the objection's advice to restore could lose writes.
+		check.report(nil, m.logger)
+		if m.config.BootstrapExpect > 0 {
+			return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", failed)
+		}
+		return errors.Join(m.found(met), failed)
 	}
-	return errors.Join(m.found(met), failed)
+	if check.report(objected, m.logger); objected != nil {
+		return objected
+	}
+	return m.found(met)
 }
 
-// meetAll asks everybody at once whose address this node knows, and returns what others than itself said, by address.
-func (m *membership) meetAll(ctx context.Context) (met map[string]introduction, failed error) {
+// meetAll asks everybody at once whose address this node knows, and returns what others than itself said, by address. objected is the
+// reason of a node whose BootstrapCheck failed.
+func (m *membership) meetAll(ctx context.Context) (met map[string]introduction, objected, failed error) {
 	hosts := slices.Clone(m.config.Seeds)
 	for _, server := range m.servers() {
 		if server.ID != m.self.ID {
@@ -203,12 +225,16 @@ func (m *membership) meetAll(ctx context.Context) (met map[string]introduction, 
 	met = make(map[string]introduction)
 	for range hosts {
 		got := <-meetings
+		if objection, ok := errors.AsType[*directory.Error](got.err); ok && objection.Kind == objectionKind {
+			objected = errors.New(objection.Detail)
+			continue
+		}
 		failed = errors.Join(failed, got.err)
 		if got.err == nil && got.self.ID != m.self.ID {
 			met[got.host] = got.introduction
 		}
 	}
-	return met, failed
+	return met, objected, failed
 }
 
 // meet asks who is at an address, and notes where it and the nodes that it has met are.

@@ -22,7 +22,7 @@ import (
 // Restore turns a backup into the data directory of a node that re-founds its region after all nodes were lost: it starts
 // as the only voter, and the others join it with empty directories. Nothing must run on config's peer address meanwhile.
 //
-// It refuses, before it writes anything: a data directory that is not empty; a backup of another region or cluster, one
+// It refuses, before it writes anything: a data directory that holds data; a backup of another region or cluster, one
 // that is damaged, or sealed with a key that the ring lacks; a node that is not among its own seeds, because the others,
 // empty, could found a second cluster without asking it; and a region of which a seed still holds data. An interrupted
 // restore leaves a directory that no node starts on.
@@ -74,15 +74,18 @@ func (c Config) checkMember(view *state.View) error {
 	return nil
 }
 
-// checkEmpty refuses to restore over data.
+// checkEmpty refuses to restore over data. It accepts the files of a stopped node that only waited for a cluster.
 func (c Config) checkEmpty() error {
+	if storage.Unused(c.DataDir, c.Credentials.Identity()) {
+		return nil
+	}
 	entries, err := os.ReadDir(c.DataDir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	for _, entry := range entries {
 		if entry.Name() != "lost+found" {
-			return fmt.Errorf("the data directory %s is not empty (%s): move what is in it aside", c.DataDir, entry.Name())
+			return fmt.Errorf("the data directory %s is not empty (%s): stop the node; if it holds data, move what is in it aside", c.DataDir, entry.Name())
 		}
 	}
 	return nil
@@ -130,11 +133,27 @@ func (c Config) writeRestored(ledger func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	record, err := c.adopt(disk, ledger)
+	record, err := c.adoptUnused(disk, ledger)
 	if err := errors.Join(err, disk.Close()); err != nil {
 		return err
 	}
 	return record.Write(c.DataDir)
+}
+
+// adoptUnused is adopt for a disk without data. It checks that again under the directory's lock, because a supervisor may have run the
+// node while the backup was read.
+func (c Config) adoptUnused(disk *storage.Storage, ledger func(io.Writer) error) (storage.NodeFile, error) {
+	next, _, err := disk.Beyond()
+	if err != nil {
+		return storage.NodeFile{}, err
+	}
+	if next > 1 {
+		return storage.NodeFile{}, fmt.Errorf("the data directory %s has received data meanwhile: stop the node", c.DataDir)
+	}
+	if err := storage.SuspendNodeFile(c.DataDir); err != nil {
+		return storage.NodeFile{}, err
+	}
+	return c.adopt(disk, ledger)
 }
 
 // openDisk opens a data directory outside of a node.

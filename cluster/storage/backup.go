@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash"
@@ -37,6 +38,42 @@ type BackupSummary struct {
 	Organizations, Users, Groups, Tokens, Connections, Sessions int
 }
 
+// backupLabel is the first line of a backup. Earlier releases ignore the field that it adds.
+type backupLabel struct {
+	label
+	Founded *time.Time `json:"founded,omitempty"`
+}
+
+func (l backupLabel) line() []byte {
+	raw, err := json.Marshal(l)
+	if err != nil {
+		panic(err) // Strings, numbers and the ledger's times always marshal.
+	}
+	return fmt.Appendf(nil, "domicile %s %d %s\n", labelBackup, labelFormat, raw)
+}
+
+// BackupLabel is what the first line of a backup says about its ledger.
+type BackupLabel struct {
+	Region  string    `json:"region"`
+	Cluster string    `json:"cluster"`
+	Seq     uint64    `json:"seq"`
+	Founded time.Time `json:"founded"` // see state.View.Founded; zero if unknown
+}
+
+// ReadBackupLabel reads the first line of a backup. It needs no key, so the result is not authenticated. If r is not a backup, the
+// error wraps seal.ErrNotAuthentic.
+func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
+	_, line, err := readLabel(r, labelBackup)
+	if err != nil {
+		return BackupLabel{}, err
+	}
+	var l BackupLabel
+	if err := json.Unmarshal(line[max(0, bytes.IndexByte(line, '{')):], &l); err != nil {
+		return BackupLabel{}, fmt.Errorf("%w: the backup's first line is damaged: %w", seal.ErrNotAuthentic, err)
+	}
+	return l, nil
+}
+
 // WriteBackup streams the whole ledger to w, sealed: a label line, then a sealed stream of the snapshot and its SHA-256,
 // with the line as AAD. The view must be of the given region and cluster. After an error what was written is useless.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
@@ -45,14 +82,14 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 			have.Region, have.Cluster, id.Region, id.Cluster)
 	}
 	older := slices.DeleteFunc(slices.Compact(view.SecretKeys()), func(id string) bool { return id == keyring.ActiveID() })
-	line := label{
+	line := backupLabel{label: label{
 		Region:  id.Region,
 		Cluster: id.Cluster,
 		Seq:     view.Seq(),
 		Time:    time.UnixMicro(int64(view.At())).UTC().Format(time.RFC3339Nano),
 		Key:     keyring.ActiveID(),
 		Also:    strings.Join(older[:min(len(older), maxAlso)], " "),
-	}.line(labelBackup)
+	}, Founded: view.Founded().UTCOrNil()}.line()
 	if _, err := w.Write(line); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}

@@ -1,0 +1,112 @@
+package cluster_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"domicile/cluster"
+	"domicile/cluster/clustertest"
+)
+
+// objector provides the bootstrap checks of three nodes.
+type objector struct {
+	objects [3]atomic.Bool
+	calls   [3]atomic.Int64
+	checks  [3]*cluster.BootstrapCheck
+}
+
+func (o *objector) configure(node int, config *cluster.Config) {
+	o.checks[node] = &cluster.BootstrapCheck{Interval: time.Millisecond, Check: func(context.Context) error {
+		o.calls[node].Add(1)
+		if o.objects[node].Load() {
+			return errors.New("there are backups")
+		}
+		return nil
+	}}
+	config.BootstrapCheck = o.checks[node]
+}
+
+// awaitBlocked waits until every running node reports the objection, and has had further chances to bootstrap.
+func (o *objector) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
+	t.Helper()
+	for _, i := range c.Running() {
+		rounds := o.calls[i].Load() + 2
+		clustertest.Eventually(t, "the node reports the objection", func() bool {
+			err := o.checks[i].Err()
+			return err != nil && err.Error() == "there are backups" && o.calls[i].Load() >= rounds
+		}, func() any { return c.Node(i).Members() })
+		if members := c.Node(i).Members(); len(members) > 0 {
+			t.Fatalf("node %d bootstrapped: %v", i, members)
+		}
+	}
+}
+
+func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
+	var o objector
+	o.objects[1].Store(true)
+	c := clustertest.New(t, 3, clustertest.Options{Configure: o.configure})
+	o.awaitBlocked(t, c)
+
+	o.objects[1].Store(false)
+	c.WaitReady()
+	for i, check := range o.checks {
+		clustertest.Eventually(t, "the objection is gone", func() bool { return check.Err() == nil }, func() any { return i })
+	}
+}
+
+// The founder without a check stands for one of an earlier release.
+func TestBootstrap_waitsForASlowCheck(t *testing.T) {
+	var calls atomic.Int64
+	slow := &cluster.BootstrapCheck{Check: func(ctx context.Context) error {
+		<-ctx.Done()
+		return nil
+	}}
+	fast := &cluster.BootstrapCheck{Check: func(context.Context) error {
+		calls.Add(1)
+		return nil
+	}}
+	c := clustertest.New(t, 3, clustertest.Options{Configure: func(node int, config *cluster.Config) {
+		config.BootstrapCheck = []*cluster.BootstrapCheck{slow, fast, nil}[node]
+	}})
+	rounds := calls.Load() + 4
+	clustertest.Eventually(t, "a founder keeps asking", func() bool { return calls.Load() >= rounds }, func() any { return c.Node(1).Members() })
+	for i := range 3 {
+		if members := c.Node(i).Members(); len(members) > 0 {
+			t.Errorf("node %d bootstrapped: %v", i, members)
+		}
+	}
+}
+
+func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
+	var o objector
+	c, backup, _ := backupOf(t, 3, clustertest.Options{Configure: o.configure})
+	killAll(c)
+	for i := range 3 {
+		o.objects[i].Store(true)
+		c.Wipe(i)
+		c.Start(i)
+	}
+	o.awaitBlocked(t, c)
+
+	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err == nil || !strings.Contains(err.Error(), "stop the node") {
+		t.Fatalf("restore beside the running node: %v", err)
+	}
+	c.Stop(0)
+	clustertest.Eventually(t, "a silent seed may hold the data, so nobody advises a restore",
+		func() bool { return o.checks[1].Err() == nil }, func() any { return o.checks[1].Err() })
+	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err != nil {
+		t.Fatalf("restore into the directory of a node that only waited: %v", err)
+	}
+	c.Start(0)
+	c.WaitReady()
+	for i := range 3 {
+		if !has(t, c.Node(i), 9) {
+			t.Errorf("node %d does not have the restored data", i)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package storage
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
+
+	"domicile/internal/seal"
+)
+
+// Unused reports whether dir belongs to a stopped node of the cluster that has neither a snapshot nor a log entry. It only reads, and
+// reports false if it cannot tell.
+func Unused(dir string, id seal.Identity) bool {
+	if _, err := ReadNodeFile(dir, id); err != nil {
+		return false
+	}
+	if snapshots, err := os.ReadDir(filepath.Join(dir, snapshotDirectory)); err != nil || len(snapshots) > 0 {
+		return false
+	}
+	store, err := raftboltdb.New(raftboltdb.Options{
+		Path: filepath.Join(dir, boltFile), BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: 50 * time.Millisecond},
+	})
+	if err != nil {
+		return false
+	}
+	defer store.Close()
+	last, err := store.LastIndex()
+	return err == nil && last == 0
+}
