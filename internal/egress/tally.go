@@ -24,6 +24,7 @@ const (
 	ToMail        Kind = "mail"
 	ToPhone       Kind = "phone"
 	ToBackup      Kind = "backup"
+	ToCredentials Kind = "backup-credentials"
 	ToTelemetry   Kind = "telemetry"
 )
 

@@ -1,0 +1,55 @@
+package egress
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+const (
+	endpointTimeout = 5 * time.Second
+	endpointMaxBody = 64 << 10
+)
+
+// ForEndpoint returns a client that calls only the scheme, host and port of one URL, and reads only small responses. It is for a service
+// of the node's own platform, whose address the guard refuses. The URL must come from the operator, never from a tenant.
+func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
+	return &http.Client{
+		Timeout:       endpointTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Transport: pinned{endpoint.Scheme, endpoint.Host, &http.Transport{
+			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+				return Dial(ctx, kind, network, address)
+			},
+			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
+			MaxResponseHeaderBytes: maxHeaderBytes,
+			DisableKeepAlives:      true,
+			DisableCompression:     true,
+		}},
+	}
+}
+
+// pinned is a transport to one origin.
+type pinned struct {
+	scheme, host string
+	next         http.RoundTripper
+}
+
+func (p pinned) RoundTrip(req *http.Request) (*http.Response, error) {
+	if req.URL.Scheme != p.scheme || req.URL.Host != p.host {
+		if req.Body != nil {
+			_ = req.Body.Close()
+		}
+		return nil, &Error{Reason: ErrRefusedURL, Cause: fmt.Errorf("%s://%s is not %s://%s", req.URL.Scheme, req.URL.Host, p.scheme, p.host)}
+	}
+	resp, err := p.next.RoundTrip(req)
+	if err != nil {
+		return nil, explain(err)
+	}
+	resp.Body = &cappedBody{body: resp.Body, left: endpointMaxBody, release: func() {}}
+	return resp, nil
+}
