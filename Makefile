@@ -60,7 +60,7 @@ run: build ## run two regions, a demo identity provider and a mail sink here (do
 .PHONY: test
 # Suites over real processes mostly wait, so they start first, beside the others. lint has run vet.
 test: export GOGC := 300
-test: browser strace promtool postgresql build lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 5 minutes)
+test: browser strace jq promtool postgresql build lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 5 minutes)
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/dev ./cluster ./...
 
 .PHONY: race
@@ -84,6 +84,10 @@ browser: ## install Debian's Chromium where it is missing (the browser tests nee
 .PHONY: strace
 strace: ## install Debian's strace where it is missing (it makes disks fail in tests)
 	@command -v strace >/dev/null || { apt-get update -qq && apt-get install -y -qq strace; }
+
+.PHONY: jq
+jq: ## install Debian's jq where it is missing (a test runs a script of the manual with it)
+	@command -v jq >/dev/null || { apt-get update -qq && apt-get install -y -qq jq; }
 
 # Debian 12 has it only in the package of the server, which would be started: so that one is only unpacked.
 .PHONY: promtool

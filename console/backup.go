@@ -2,8 +2,12 @@ package console
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"math"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"domicile/fsm/command"
@@ -27,7 +31,7 @@ func (s *Service) getBackup(ctx context.Context, at api.At, _ api.None) (api.Dow
 			return directory.Unavailable(10*time.Second, nil, "this node is making another backup")
 		}
 		defer s.backup.Unlock()
-		w := counter{WriteCloser: to}
+		w := counter{to, new(atomic.Uint64)}
 		if err := s.deps.Operator.Backup(&w, view); err != nil {
 			return err
 		}
@@ -40,7 +44,7 @@ func (s *Service) getBackup(ctx context.Context, at api.At, _ api.None) (api.Dow
 		// The backup is good whether or not this is written: it is only that somebody may be warned for nothing.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout)
 		defer cancel()
-		_, _ = s.Propose(ctx, api.At{Caller: at.Caller}, &command.NoteBackup{Began: began, Seq: view.Seq(), Size: w.size})
+		_, _ = s.Propose(ctx, api.At{Caller: at.Caller}, &command.NoteBackup{Began: began, Seq: view.Seq(), Size: w.size.Load()})
 		return nil
 	}}, nil
 }
@@ -57,15 +61,16 @@ func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
 // noteTimeout bounds how long the end of a backup waits for a region without a leader.
 const noteTimeout = 5 * time.Second
 
+// counter counts the bytes that are written.
 type counter struct {
 	io.WriteCloser
-	size uint64
+	size *atomic.Uint64
 }
 
 // Write implements io.Writer.
 func (c *counter) Write(p []byte) (int, error) {
 	n, err := c.WriteCloser.Write(p)
-	c.size += uint64(n)
+	c.size.Add(uint64(n))
 	return n, err
 }
 
@@ -78,5 +83,40 @@ func (s *Service) getLastBackup(ctx context.Context, _ api.At, _ api.None) (api.
 	last := view.Backup()
 	return api.LastBackup{
 		At: last.At.UTCOrNil(), By: last.Actor, Size: last.Size, Seq: last.Seq, Late: last.LateAt(directory.Time(s.deps.Now().UnixMicro())),
+		Warnings: s.backupWarnings(ctx),
 	}, nil
+}
+
+// warningsTimeout is how long a node has to report its warnings.
+const warningsTimeout = 500 * time.Millisecond
+
+// backupWarnings collects the warnings of the nodes that respond.
+func (s *Service) backupWarnings(ctx context.Context) []api.BackupWarning {
+	if s.deps.Backups == nil {
+		return nil
+	}
+	members := s.deps.Operator.Survey(ctx)
+	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
+	defer cancel()
+	reports := make([]api.NodeReport, len(members))
+	var calls sync.WaitGroup
+	for i, member := range members {
+		if member.State == directory.MemberDown {
+			continue
+		}
+		calls.Go(func() {
+			// The position is beyond the node's destinations, so the report is small.
+			if text, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
+				_ = json.Unmarshal(text, &reports[i])
+			}
+		})
+	}
+	calls.Wait()
+	var warnings []api.BackupWarning
+	for i, report := range reports {
+		for _, code := range report.BackupWarnings {
+			warnings = append(warnings, api.BackupWarning{Node: members[i].Node, Code: code})
+		}
+	}
+	return warnings
 }

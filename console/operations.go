@@ -15,7 +15,7 @@ func (s *Service) Operations() []api.Bound {
 		api.Bind(do.GetSettings, s.getSettings), api.Bind(do.PutSettings, s.putSettings), api.Bind(do.ListMembers, s.listMembers), api.Bind(do.RemoveMember, s.removeMember),
 		api.Bind(do.AllowMember, s.allowMember), api.Bind(do.KeepMember, s.keepMember),
 		api.Bind(do.TransferLeader, s.transferLeader), api.Bind(do.GetQuiet, s.getQuiet), api.Bind(do.EndQuiet, s.endQuiet),
-		api.Bind(do.GetLastBackup, s.getLastBackup), api.Bind(do.GetBackup, s.getBackup),
+		api.Bind(do.GetLastBackup, s.getLastBackup), api.Bind(do.GetBackup, s.getBackup), api.Bind(do.CreateBackup, s.createBackup),
 		api.Bind(do.CreateApplication, s.createApplication), api.Bind(do.ListApplications, s.listApplications), api.Bind(do.GetApplication, s.getApplication),
 		api.Bind(do.UpdateApplication, s.updateApplication), api.Bind(do.DeleteApplication, s.deleteApplication),
 		api.Bind(do.RotateApplicationSecret, s.rotateApplicationSecret), api.Bind(do.FinishApplicationRotation, s.finishApplicationRotation),

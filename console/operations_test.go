@@ -18,7 +18,7 @@ var least = map[api.Authority]string{
 		deleteApplication rotateApplicationSecret finishApplicationRotation createConnection replaceConnection deleteConnection listProviders
 		returnConnectionRequest approveConnectionRequest disableConnectionRequest enableConnectionRequest reviewConnectionRequests
 		reviewRequests returnDirectorySync approveDirectorySync listMembers listRegionAudit saveRegionAudit createRole updateRole deleteRole
-		createKey listKeys revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup
+		createKey listKeys revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup createBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
 		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource`,

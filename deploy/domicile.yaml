@@ -97,8 +97,8 @@ phone:
   secret_file: ""                             # /etc/domicile/phone-secret: openssl rand -base64 32
   allow_private: []
 
-# Where the leader keeps backups: a directory that every node mounts, or s3://bucket/prefix with the keys of s3 (docs/backup.md). The same on every
-# node. Default: none are taken by schedule.
+# Where the leader keeps backups: a directory that every node mounts, or s3://bucket/prefix with keys or a role in s3 (docs/backup.md). The same on
+# every node. Nodes without data do not bootstrap while it has backups of their cluster. Default: none are taken by schedule.
 backup:
   to: ""                                      # /mnt/backups
 

@@ -33,7 +33,11 @@ func (a *server) send(c *gin.Context, media string, download *api.Download) erro
 	if c.Request.Method == http.MethodHead {
 		return nil
 	}
-	err = download.Write(ctx, out)
+	var to io.WriteCloser = out
+	if download.Flush {
+		to = flushing{out}
+	}
+	err = download.Write(ctx, to)
 	if err != nil && c.Writer.Written() {
 		a.Logger.LogAttrs(ctx, slog.LevelWarn, "a download was cut off", slog.String("path", c.FullPath()), slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")

@@ -187,7 +187,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		t.Errorf("%s: %d path parameters, want %d", id, given, wanted)
 	}
 	_, hasBody := op["requestBody"]
-	order := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal",
+	order := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
 		"/allow", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // is told, with nothing to say
 	})

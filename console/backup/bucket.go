@@ -3,26 +3,31 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
 // partSize is how much of a backup is buffered and sent at a time. With S3's limit of 10,000 parts, a backup can have 160 GB.
 const partSize = 16 << 20
 
+// readTries is how often a read is tried. People wait for reads, so they fail sooner than uploads, which minio-go tries ten times.
+const readTries = 3
+
 // Bucket is a place in a service that speaks S3.
 type Bucket struct {
-	client       *minio.Client
+	reader       minio.Core
+	writer       *minio.Client
 	name, prefix string
+	versioned    atomic.Bool // a deletion has left a delete marker
 }
 
-// BucketConfig identifies a bucket. All fields are required except the prefix and the location.
+// BucketConfig identifies a bucket. It needs both keys, or a role. The prefix and the location are optional.
 type BucketConfig struct {
 	Endpoint  string // https://s3.eu-central-1.amazonaws.com
 	Name      string
@@ -30,19 +35,45 @@ type BucketConfig struct {
 	Location  string // the service's name for its region; "": detected
 	AccessKey string
 	SecretKey string
+	Role      *Role
 	Transport http.RoundTripper
 }
 
 // NewBucket returns a bucket without calling it.
 func NewBucket(c BucketConfig) (*Bucket, error) {
+	b := &Bucket{name: c.Name, prefix: c.Prefix}
 	host, secure := strings.CutPrefix(c.Endpoint, "https://")
-	client, err := minio.New(strings.TrimPrefix(host, "http://"), &minio.Options{
-		Creds: credentials.NewStaticV4(c.AccessKey, c.SecretKey, ""), Secure: secure, Region: c.Location, Transport: c.Transport,
-	})
-	if err != nil {
+	host = strings.TrimPrefix(host, "http://")
+	options := minio.Options{
+		Creds: credentials.NewStaticV4(c.AccessKey, c.SecretKey, ""), Secure: secure, Region: c.Location,
+		Transport: markerWatch{c.Transport, &b.versioned},
+	}
+	if c.Role != nil {
+		options.Creds = c.Role.credentials()
+	}
+	var err error
+	if b.writer, err = minio.New(host, &options); err != nil {
 		return nil, err
 	}
-	return &Bucket{client, c.Name, c.Prefix}, nil
+	options.MaxRetries = readTries
+	if b.reader.Client, err = minio.New(host, &options); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// markerWatch notices delete markers, which minio-go's RemoveObject does not report.
+type markerWatch struct {
+	next http.RoundTripper
+	seen *atomic.Bool
+}
+
+func (w markerWatch) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := w.next.RoundTrip(req)
+	if err == nil && req.Method == http.MethodDelete && resp.Header.Get("X-Amz-Delete-Marker") == "true" {
+		w.seen.Store(true)
+	}
+	return resp, err
 }
 
 // String implements Place.
@@ -50,11 +81,15 @@ func (b *Bucket) String() string { return "s3://" + b.name + "/" + b.prefix }
 
 // List implements Place.
 func (b *Bucket) List(ctx context.Context) (names []string, err error) {
-	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
+	for object := range b.reader.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
 		if object.Err != nil {
 			return nil, explain(object.Err)
 		}
 		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
+	}
+	// minio-go ends the list silently with the context, and a short list must not look complete.
+	if err := ctx.Err(); err != nil {
+		return nil, err
 	}
 	return names, nil
 }
@@ -63,8 +98,13 @@ func (b *Bucket) List(ctx context.Context) (names []string, err error) {
 func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	sent, w := io.Pipe()
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
+	options := minio.PutObjectOptions{
+		PartSize: partSize, ContentType: "application/octet-stream",
+		// Object Lock requires a checksum for each part. Google gets one stream instead of parts, whose checksum is not known in advance.
+		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
+	}
 	go func() {
-		_, err := b.client.PutObject(ctx, b.name, b.prefix+name, sent, -1, minio.PutObjectOptions{PartSize: partSize, ContentType: "application/octet-stream"})
+		_, err := b.writer.PutObject(ctx, b.name, b.prefix+name, sent, -1, options)
 		err = explain(err)
 		_ = sent.CloseWithError(err) // the writer gets the error
 		u.done <- err
@@ -91,26 +131,11 @@ func (u *upload) Abort() { _ = u.CloseWithError(errAborted) }
 
 // Open implements Place.
 func (b *Bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	object, err := b.client.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
-	if err != nil {
-		return nil, explain(err)
-	}
-	if _, err := object.Stat(); err != nil { // the request is sent only now
-		_ = object.Close()
-		return nil, explain(err)
-	}
-	return object, nil
+	body, _, _, err := b.reader.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	return body, explain(err)
 }
 
 // Delete implements Place.
 func (b *Bucket) Delete(ctx context.Context, name string) error {
-	return explain(b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
-}
-
-// explain maps a missing object to fs.ErrNotExist. A missing bucket is a different error.
-func explain(err error) error {
-	if err != nil && minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-		return fmt.Errorf("%w: %w", fs.ErrNotExist, err)
-	}
-	return err
+	return explain(b.writer.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }

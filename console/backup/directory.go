@@ -2,11 +2,15 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"domicile/internal/newfile"
 )
@@ -17,6 +21,8 @@ type Directory struct {
 	// AnyDisk allows a directory on the node's own disk, for development. Otherwise that is refused: nothing is mounted there, and the
 	// backups would be lost with the node.
 	AnyDisk bool
+	// DataDir is the node's data directory.
+	DataDir string
 }
 
 // String implements Place.
@@ -39,6 +45,41 @@ func (d Directory) mounted() error {
 		return fmt.Errorf("%s is on the node's own disk, whose loss would take the backups along: mount a file system there that all nodes share", d.Path)
 	}
 	return nil
+}
+
+// onDataVolume reports whether the backups would be lost with the data directory's volume.
+func (d Directory) onDataVolume() bool {
+	device, ok := deviceAt(d.Path)
+	data := d.DataDir
+	if _, err := os.Stat(data); err != nil {
+		data = filepath.Dir(data) // The node creates it at its first start.
+	}
+	if other, known := deviceAt(data); !ok || !known || other != device {
+		return false
+	}
+	// The root file system is refused, or expected in development.
+	root, _ := deviceAt("/")
+	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
+}
+
+// writable returns an error if this process cannot create files in the directory. It creates none.
+func (d Directory) writable() error {
+	err := unix.Access(d.Path, unix.W_OK|unix.X_OK)
+	if errors.Is(err, unix.EROFS) {
+		return fmt.Errorf("%s is read-only; under systemd, add it to ReadWritePaths of the unit", d.Path)
+	}
+	if err != nil {
+		return fmt.Errorf("user %d cannot write to %s: %w", os.Geteuid(), d.Path, err)
+	}
+	return nil
+}
+
+func deviceAt(path string) (uint64, bool) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0, false
+	}
+	return deviceOf(info), true
 }
 
 func deviceOf(info os.FileInfo) uint64 {

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"log/slog"
@@ -17,34 +18,58 @@ import (
 
 const whole = "the ledger, whole"
 
-// world is a keeper over a place, with a clock of its own.
+// world is a keeper over a place, with a clock of its own. Its backups are a label in JSON and the text whole.
 type world struct {
 	*Keeper
-	now   time.Time
-	taken int
-	fails error // of the next backup, in its middle
+	now     time.Time
+	lineage Lineage
+	seq     uint64
+	taken   int
+	fails   error // of the next backup, in its middle
+	log     strings.Builder
 }
 
 func newWorld(place Place) *world {
-	w := &world{now: start}
+	w := &world{now: start, lineage: Lineage{Founded: start}}
 	w.Keeper = New(Config{
-		Store: &Store{Place: place, Identity: seal.Identity{Region: "eu", Cluster: "c1"}, Open: func(r io.Reader) (io.Reader, error) {
-			if text, err := io.ReadAll(r); err != nil || string(text) != whole {
-				return nil, errors.New("damaged")
-			}
-			return strings.NewReader(whole), nil
-		}},
+		Store: &Store{
+			Place: place, Identity: seal.Identity{Region: "eu", Cluster: "c1"},
+			Open: func(r io.Reader) (io.Reader, error) {
+				if text, err := io.ReadAll(r); err != nil || !strings.HasSuffix(string(text), whole) {
+					return nil, errors.New("damaged")
+				}
+				return strings.NewReader(whole), nil
+			},
+			LabelOf: func(r io.Reader) (l Label, err error) {
+				if json.NewDecoder(r).Decode(&l) != nil {
+					return l, seal.ErrNotAuthentic
+				}
+				return l, nil
+			},
+			Lineage: func(context.Context) (Lineage, error) { return w.lineage, nil },
+		},
 		Every: time.Hour, Retention: Retention{Hours: 2},
 		Take: func(_ context.Context, out io.WriteCloser) error {
 			w.taken++
-			if _, err := io.WriteString(out, whole); err != nil || w.fails != nil {
-				return errors.Join(err, w.fails)
+			w.seq++
+			err := json.NewEncoder(out).Encode(Label{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
+			if _, end := io.WriteString(out, whole); err != nil || end != nil || w.fails != nil {
+				return errors.Join(err, end, w.fails)
 			}
 			return out.Close()
 		},
-		Now: func() time.Time { return w.now }, Logger: slog.New(slog.DiscardHandler),
+		Leads: func() bool { return true }, Now: func() time.Time { return w.now }, Logger: slog.New(slog.NewTextHandler(&w.log, nil)),
 	})
 	return w
+}
+
+// runHours runs the keeper once an hour.
+func (w *world) runHours(t *testing.T, hours int) {
+	t.Helper()
+	for range hours {
+		w.now = w.now.Add(time.Hour)
+		w.run(t)
+	}
 }
 
 func (w *world) run(t *testing.T) {
@@ -191,7 +216,75 @@ func TestKeeper_stuck(t *testing.T) {
 	if err := w.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a place that hangs: %v", err)
 	}
-	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "still does not answer") {
+	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "still does not respond") {
 		t.Errorf("the next run: %v", err)
+	}
+}
+
+// faulty is a place in which some operations fail.
+type faulty struct {
+	Place
+	fault func(op, name string) error
+}
+
+func (f faulty) List(ctx context.Context) ([]string, error) {
+	if err := f.fault("list", ""); err != nil {
+		return nil, err
+	}
+	return f.Place.List(ctx)
+}
+
+func (f faulty) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if err := f.fault("open", name); err != nil {
+		return nil, err
+	}
+	return f.Place.Open(ctx, name)
+}
+
+func (f faulty) Delete(ctx context.Context, name string) error {
+	if err := f.fault("delete", name); err != nil {
+		return err
+	}
+	return f.Place.Delete(ctx, name)
+}
+
+// failing returns a place in which one operation fails for all backups, or for those named.
+func failing(place Place, failed string, names ...string) Place {
+	return faulty{place, func(op, name string) error {
+		if op == failed && name != markName && (names == nil || slices.Contains(names, name)) {
+			return errors.New("injected fault")
+		}
+		return nil
+	}}
+}
+
+func TestKeeper_deletesAllItCan(t *testing.T) {
+	w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	w.Retention.Hours = 100
+	w.runHours(t, 5)
+	old := w.files(t)
+	w.Retention.Hours, w.Place = 0, failing(w.Place, "delete", old[1], old[3])
+	w.now = w.now.Add(time.Hour)
+	err := w.Run(t.Context())
+	if err == nil || !strings.Contains(err.Error(), old[1]) || !strings.Contains(err.Error(), old[3]) {
+		t.Errorf("the error does not name both backups: %v", err)
+	}
+	if got, want := w.files(t), []string{old[1], old[3], nameOf("eu", w.now)}; !slices.Equal(got, want) {
+		t.Errorf("left %q, want %q", got, want)
+	}
+}
+
+// Backups on request can keep the schedule from ever being due. They must expire anyway.
+func TestKeeper_prunesAfterBackupsOnRequest(t *testing.T) {
+	w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	for range 8 {
+		w.now = w.now.Add(time.Hour)
+		if _, err := w.Add(t.Context(), w.now, w.Take); err != nil {
+			t.Fatal(err)
+		}
+		w.run(t)
+	}
+	if files := w.files(t); w.taken != 8 || len(files) != 3 {
+		t.Errorf("of %d backups %q are left", w.taken, files)
 	}
 }

@@ -43,18 +43,34 @@ const maxMark = 4 << 10
 
 // claim makes sure that a place is for the backups of this region and cluster, and marks a new one.
 func claim(ctx context.Context, place Place, identity seal.Identity) error {
-	ours := mark{identity.Region, identity.Cluster}
-	found, err := readMark(ctx, place)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err := writeMark(ctx, place, ours); err != nil {
-			return fmt.Errorf("mark %s: %w", place, err)
-		}
-		found, err = readMark(ctx, place) // another region may have been faster
+	err := compareMark(ctx, place, identity)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
+	text, err := json.Marshal(mark{identity.Region, identity.Cluster})
+	if err != nil {
+		return err
+	}
+	if err := writeFile(ctx, place, markName, append(text, '\n')); err != nil {
+		return fmt.Errorf("mark %s: %w", place, err)
+	}
+	return compareMark(ctx, place, identity) // Another region may have been faster.
+}
+
+// checkOwner is claim without writing: a place without a mark passes.
+func checkOwner(ctx context.Context, place Place, identity seal.Identity) error {
+	if err := compareMark(ctx, place, identity); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+func compareMark(ctx context.Context, place Place, identity seal.Identity) error {
+	found, err := readMark(ctx, place)
 	if err != nil {
 		return fmt.Errorf("read whose backups are in %s: %w", place, err)
 	}
-	if found != ours {
+	if ours := (mark{identity.Region, identity.Cluster}); found != ours {
 		return fmt.Errorf("%s has the backups of region %q cluster %s: give region %q cluster %s a place of its own",
 			place, found.Region, found.Cluster, ours.Region, ours.Cluster)
 	}
@@ -77,17 +93,13 @@ func readMark(ctx context.Context, place Place) (m mark, err error) {
 	return m, nil
 }
 
-func writeMark(ctx context.Context, place Place, m mark) error {
-	text, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	f, err := place.Create(ctx, markName)
+func writeFile(ctx context.Context, place Place, name string, content []byte) error {
+	f, err := place.Create(ctx, name)
 	if err != nil {
 		return err
 	}
 	defer f.Abort()
-	if _, err := f.Write(append(text, '\n')); err != nil {
+	if _, err := f.Write(content); err != nil {
 		return err
 	}
 	return f.Close()

@@ -39,7 +39,7 @@ func backupsIn(names []string, region string) (files []Backup) {
 func abandoned(names []string, region string, now time.Time) (files []string) {
 	for _, name := range names {
 		begun, _, partial := strings.Cut(name, extension+".")
-		if of := backupsIn([]string{begun + extension}, region); partial && len(of) > 0 && now.Sub(of[0].At) > 2*patience {
+		if of := backupsIn([]string{begun + extension}, region); partial && len(of) > 0 && now.Sub(of[0].At) > 2*runTimeout {
 			files = append(files, name)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"domicile/internal/seal"
@@ -19,15 +21,31 @@ type Store struct {
 	Open func(io.Reader) (io.Reader, error)
 	// KeysOf returns the ids of the keys that a backup needs.
 	KeysOf func(io.Reader) ([]string, error)
+	// LabelOf reads the first line of a backup. If the file is no backup, the error wraps seal.ErrNotAuthentic.
+	LabelOf func(io.Reader) (Label, error)
+	// Lineage returns that of the running ledger. If it is nil, Add does not look for backups of another ledger.
+	Lineage func(context.Context) (Lineage, error)
+
+	calls  atomic.Int32 // see within
+	adding sync.Mutex   // held by Add, so that two backups of this node never get one name
 }
 
-// List returns the backups of the region, the newest first.
+// List returns the backups of the region, the newest first. It returns within QuickTimeout.
 func (s *Store) List(ctx context.Context) ([]Backup, error) {
-	names, err := s.Place.List(ctx)
+	c, err := s.quickContents(ctx)
+	return c.backups, err
+}
+
+func (s *Store) quickContents(ctx context.Context) (contents, error) {
+	var c contents
+	err := s.within(ctx, QuickTimeout, func(ctx context.Context) (err error) {
+		c, err = s.contents(ctx)
+		return err
+	})
 	if err != nil {
-		return nil, fmt.Errorf("list the backups in %s: %w", s.Place, err)
+		return contents{}, err
 	}
-	return backupsIn(names, s.Identity.Region), nil
+	return c, nil
 }
 
 // Read passes the ledger in a backup to read. The caller may use the result only if there is no error.
@@ -61,16 +79,34 @@ func (s *Store) Keys(ctx context.Context, name string) ([]string, error) {
 // Take writes a backup. It is valid if Close returns no error.
 type Take func(ctx context.Context, to io.WriteCloser) error
 
-// Add creates a backup and verifies it. An invalid one is deleted.
+// ErrBusy is the error of Add while another call of it runs.
+var ErrBusy = errors.New("this node is making another backup")
+
+// Add creates a backup and verifies it. An invalid one is deleted. If the location belongs to an earlier ledger, the error is an
+// *EarlierError.
 func (s *Store) Add(ctx context.Context, now time.Time, take Take) (Backup, error) {
-	if err := claim(ctx, s.Place, s.Identity); err != nil {
-		return Backup{}, err
-	}
-	files, err := s.List(ctx)
+	var made Backup
+	err := s.within(ctx, runTimeout, func(ctx context.Context) (err error) {
+		made, err = s.add(ctx, now, take)
+		return err
+	})
 	if err != nil {
 		return Backup{}, err
 	}
-	for has(files, now) { // it would have the same name
+	return made, nil
+}
+
+func (s *Store) add(ctx context.Context, now time.Time, take Take) (Backup, error) {
+	if !s.adding.TryLock() {
+		return Backup{}, ErrBusy
+	}
+	defer s.adding.Unlock()
+	c, _, err := s.admit(ctx)
+	if err != nil {
+		return Backup{}, err
+	}
+	now = now.UTC().Truncate(time.Second)
+	for has(c.backups, now) || c.kept(Backup{Name: nameOf(s.Identity.Region, now)}) { // The name is taken.
 		now = now.Add(time.Second)
 	}
 	made := Backup{nameOf(s.Identity.Region, now), now}

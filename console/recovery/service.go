@@ -5,8 +5,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/text"
 )
 
 // Service restores organizations from backups. It is safe for concurrent use. Its errors are *directory.Error.
@@ -63,15 +60,23 @@ func (s *Service) list(ctx context.Context, _ api.At, _ api.None) (api.Backups, 
 }
 
 // found lists the backups, the newest first.
-func (s *Service) found(ctx context.Context) ([]backup.Backup, error) {
-	if s.Backups == nil {
+func (s *Service) found(ctx context.Context) ([]backup.Backup, error) { return List(ctx, s.Backups) }
+
+// List returns the backups in a store, the newest first, with an error for the caller of the API. The store is nil if none is configured.
+func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
+	if store == nil {
 		return nil, directory.Errorf(directory.KindConflict, "", "the region keeps no backups: name a place for them in backup.to of the nodes' configuration")
 	}
-	found, err := s.Backups.List(ctx)
+	found, err := store.List(ctx)
 	if err != nil {
-		return nil, directory.Unavailable(time.Minute, err, "the place of the backups does not answer")
+		return nil, Unavailable(err)
 	}
 	return found, nil
+}
+
+// Unavailable is the API's error for a failure of the backup location. Only operators get it, so it names the cause.
+func Unavailable(cause error) error {
+	return directory.Unavailable(api.BackupLocationRetry, nil, "the backup location is not available: %s", cause)
 }
 
 // choose finds a backup by its name, or the last one before a time.
@@ -80,11 +85,7 @@ func (s *Service) choose(ctx context.Context, wanted string) (backup.Backup, err
 	if err != nil {
 		return backup.Backup{}, err
 	}
-	before, notTime := text.Moment(wanted)
-	if strings.Count(wanted, ":") == 1 { // a time without seconds, as in lists, includes the whole minute
-		before = before.Add(time.Minute - time.Second)
-	}
-	i := slices.IndexFunc(found, func(b backup.Backup) bool { return b.Name == wanted || notTime == nil && !b.At.After(before) })
+	i := backup.Index(found, wanted)
 	if i < 0 {
 		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup", "there is no backup %q, and none before such a time; list them, and give a name or a time like 2030-01-31T12:00:00Z", directory.Cut(wanted, 200))
 	}

@@ -64,6 +64,8 @@ func Of(operation api.Row) *Route {
 	switch {
 	case r.Out == none:
 		success = http.StatusNoContent
+	case r.ID == api.Do.CreateBackup.ID:
+		r.Response = AnswerOf[api.BackupProgress]()
 	case r.Out == download:
 		r.Response = downloads[r.Media]
 	default:

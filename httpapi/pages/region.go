@@ -2,6 +2,7 @@ package pages
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/internal/api"
 )
@@ -51,6 +52,17 @@ func (r regionOf) Has(divergence string) bool {
 type lastBackup struct {
 	api.LastBackup
 	Who doer
+}
+
+// Nodes returns the names of the nodes that have a warning with a code, separated by commas.
+func (b *lastBackup) Nodes(code string) string {
+	var names []string
+	for _, w := range b.Warnings {
+		if w.Code == code {
+			names = append(names, w.Node)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 // node is a member with what to look at.

@@ -248,11 +248,12 @@ func Run[In, Out any](ctx context.Context, by Runner, o Operation[In, Out], at A
 type Download struct {
 	Name  string // of the file; "": it is none
 	Write func(ctx context.Context, to io.WriteCloser) error
+	Flush bool // each write is sent at once
 }
 
 // FileOf is the Download of what is there already.
 func FileOf(name string, content []byte) Download {
-	return Download{name, func(_ context.Context, to io.WriteCloser) error {
+	return Download{Name: name, Write: func(_ context.Context, to io.WriteCloser) error {
 		_, err := to.Write(content)
 		return err
 	}}

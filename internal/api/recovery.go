@@ -5,9 +5,14 @@ import "time"
 // RecoveryOperations are those that bring an organization back to an earlier hour.
 type RecoveryOperations struct {
 	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator region:read" doc:"List the backups that the region keeps, newest first" is:"refuses=409" more:"Those in the place that backup.to names in the configuration of the nodes."`
+	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator region:write" doc:"Take a backup into the region's backup location now" is:"refuses=409 media=application/jsonl" more:"It is read back like a scheduled one, and expires like one. The response has a line of progress every two seconds. The backup exists only if the last line names it."`
 	PreviewRecovery     Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery/preview" may:"operator region:write" doc:"Preview what of an organization would come back from a backup" is:"refuses=409 waits" more:"Nothing changes. Each step was tried on a copy of the present data, so it says what would be refused."`
 	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Bring an organization back to what a backup has of it" is:"refuses=409 waits" more:"What was deleted or changed by hand since comes back; other organizations notice nothing. A large recovery ends after 10 seconds, with the number of steps that are left: send the request again until it is 0."`
 }
+
+// BackupLocationRetry is the Retry-After of a request that failed because of the backup location. Waiting rarely helps then, so the
+// command line does not.
+const BackupLocationRetry = time.Minute
 
 // Backups are those in the region's place for them.
 type Backups struct {

@@ -45,6 +45,8 @@ type NodeReport struct {
 	Allowed       []Allowed `json:"allowed"`
 	Since         time.Time `json:"counts_since"`
 	Called        []Called  `json:"called"`
+
+	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The codes of its warnings about scheduled backups, as in the last backup."`
 }
 
 // Allowed is a kind of destination, and where the configuration lets a node call for it.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -12,16 +13,51 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/cluster/storage"
+	"domicile/console/backup"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
 
+const noBackups = "There are no backups yet."
+
 func newBackupCommand() *cobra.Command {
 	t := new(target)
-	kept := noun[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", none: "There are no backups yet."}
-	return group("backup", "Encrypted backups of a region", t, newBackupCreateCommand(t),
-		list(kept, "list", api.Do.ListBackups, "List the backups that the region keeps by schedule, newest first"),
-		show(noun[api.LastBackup]{target: t}, "last", api.Do.GetLastBackup, "Show when and by whom the region was last backed up, and the size of the backup"), newBackupVerifyCommand(t))
+	return group("backup", "Encrypted backups of a region", t,
+		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t), newBackupVerifyCommand(t),
+		show(noun[api.LastBackup]{target: t, more: warningRows}, "last", api.Do.GetLastBackup,
+			"Show when and by whom the region was last backed up, and the size of the backup"),
+		newBackupProbeCommand(t), newBackupStartOverCommand(t))
+}
+
+// backupWarnings explains the codes of api.BackupWarning.
+var backupWarnings = map[string]string{
+	api.BackupOnDataVolume:   backup.DataVolumeWarning,
+	string(backup.Unchecked): "backups are stopped, because the leader cannot check the backup location: run domicile backup probe there",
+	string(backup.EarlierBackups): "backups are stopped, because the location has backups of an earlier region: " +
+		"restore that with domicile restore, or go on without it with domicile backup start-over",
+}
+
+func warningRows(last *api.LastBackup) (rows [][]string) {
+	for _, w := range last.Warnings {
+		rows = append(rows, []string{"warning", w.Node + ": " + cmp.Or(backupWarnings[w.Code], w.Code)})
+	}
+	return rows
+}
+
+func newBackupListCommand(t *target) *cobra.Command {
+	kept := noun[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", none: noBackups}
+	cmd := list(kept, "list", api.Do.ListBackups, "List the backups that the region keeps by schedule, newest first")
+	cmd.Long = cmd.Short + ". With --config it reads the backup location itself,\nalso while the region is down, and shows what each backup is of."
+	file := cmd.Flags().String("config", "", configUsage)
+	fromRegion := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *file != "" {
+			return listLocation(cmd, t, *file)
+		}
+		defer showWaiting(cmd.ErrOrStderr(), "the region to list its backups")()
+		return fromRegion(cmd, args)
+	}
+	return cmd
 }
 
 func newBackupCreateCommand(t *target) *cobra.Command {
@@ -109,14 +145,20 @@ func (c *counted) Read(p []byte) (int, error) {
 }
 
 func newBackupVerifyCommand(t *target) *cobra.Command {
-	var keyring string
+	var keyring, file string
 	cmd := &cobra.Command{
-		Use: "verify FILE", Short: "Prove that a backup restores, and say what is in it", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "verify FILE|NAME|TIME|latest", Short: "Prove that a backup restores, and say what is in it", Args: Arguments(cobra.ExactArgs(1)),
 		Long: "Reads a backup to its end, - for standard input, and restores it into memory, without a running region. It takes the\n" +
-			"memory that a node of the region takes.",
+			"memory that a node of the region takes. With --keyring the backup is a file. With --config it is in the backup location,\n" +
+			"and a time selects the last one before it.",
+		Example: "domicile backup verify us.backup --keyring keyring.json\n" +
+			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if keyring == "" {
-				return Usagef("say which key ring: --keyring FILE")
+			if (keyring == "") == (file == "") {
+				return Usagef("say --keyring FILE for a file, or --config FILE for a backup in the backup location")
+			}
+			if file != "" {
+				return verifyInLocation(cmd, t, file, args[0])
 			}
 			ring, err := seal.LoadKeyring(keyring)
 			if err != nil {
@@ -137,13 +179,15 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&keyring, "keyring", "", "the region's key ring file")
+	cmd.Flags().StringVar(&file, "config", "", configUsage)
 	return cmd
 }
 
 // backupReport is what is in a backup, for people and as JSON.
 type backupReport struct {
 	File     string `json:"file"`
-	Size     int64  `json:"size"` // bytes of the file
+	Name     string `json:"name,omitempty"` // in the backup location
+	Size     int64  `json:"size"`           // bytes of the file
 	Verified bool   `json:"verified"`
 	ledgerReport
 }
@@ -177,7 +221,12 @@ func newBackupReport(file string, size int64, s storage.BackupSummary) backupRep
 }
 
 func (r backupReport) table() table {
-	return table{rows: append([][]string{{"file", r.File}, {"size", bytesOf(r.Size)}, {"verified", "yes"}}, r.rows()...)}
+	rows := [][]string{{"file", r.File}}
+	if r.Name != "" && r.Name != r.File {
+		rows = append(rows, []string{"backup", r.Name})
+	}
+	rows = append(rows, []string{"size", bytesOf(r.Size)}, []string{"verified", "yes"})
+	return table{rows: append(rows, r.rows()...)}
 }
 
 func (r ledgerReport) rows() [][]string {

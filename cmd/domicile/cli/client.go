@@ -36,11 +36,13 @@ type target struct {
 	dev       string
 	region    string
 	owner     string // set by a flag: the command is about this organization instead of the region
+	notes     *notes // nil before flags is called
 	Output
 }
 
 // flags adds the flags that every client command has.
 func (t *target) flags(cmd *cobra.Command) {
+	t.notes = &notes{stderr: cmd.ErrOrStderr}
 	f := cmd.PersistentFlags()
 	f.StringVar(&t.url, "url", "", "the region's address, https://us.example.com (env DOMICILE_URL)")
 	f.StringVar(&t.tokenFile, "token-file", "", "file with the operator's token (env DOMICILE_TOKEN_FILE)")
@@ -51,6 +53,15 @@ func (t *target) flags(cmd *cobra.Command) {
 
 // client resolves the address and the token.
 func (t *target) client() (*client, error) {
+	c, err := t.resolve()
+	if err != nil {
+		return nil, err
+	}
+	c.notes = t.notes
+	return c, nil
+}
+
+func (t *target) resolve() (*client, error) {
 	if t.dev != "" {
 		if t.url != "" || t.tokenFile != "" {
 			return nil, Usagef("--dev stands in place of --url and --token-file")
@@ -110,6 +121,8 @@ type client struct {
 	token    seal.Secret
 	http     *http.Client
 	patience time.Duration // how long it retries while the region is busy; 0: no retries
+	maxPause time.Duration // it gives up if Retry-After is this long; 0: never
+	notes    *notes        // gets the reason for a longer wait; nil: nobody does
 }
 
 const (
@@ -198,11 +211,15 @@ func each(ctx context.Context, n int, run func(ctx context.Context, i int) error
 
 // patiently retries while a busy region asks for it, until the client's patience is used up.
 func (c *client) patiently(ctx context.Context, ask func() error) error {
-	for end := time.Now().Add(c.patience); ; {
+	began := time.Now()
+	for end := began.Add(c.patience); ; {
 		err := ask()
 		busy, ok := errors.AsType[*apiError](err)
-		if !ok || busy.after == 0 || time.Now().Add(busy.after).After(end) {
+		if !ok || busy.after == 0 || time.Now().Add(busy.after).After(end) || c.maxPause > 0 && busy.after >= c.maxPause {
 			return err
+		}
+		if c.notes != nil && time.Since(began)+busy.after > progressInterval {
+			c.notes.waiting(visible(busy.Detail))
 		}
 		if err := pause.For(ctx, busy.after); err != nil {
 			return err

@@ -62,6 +62,9 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 // backupPatience is how long a region may take to read a backup. Until then it asks the client to retry.
 const backupPatience = 10 * time.Minute
 
+// waitForBackups makes a client wait while the region is busy with a backup, but not for a backup location that has failed.
+func (c *client) waitForBackups() { c.patience, c.maxPause = backupPatience, api.BackupLocationRetry }
+
 // restored runs one request of a recovery, or previews it.
 func restored(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any) (did api.Recovered, err error) {
 	c, path, err := t.find(cmd, o.Row, args)
@@ -72,7 +75,8 @@ func restored(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.R
 	if err != nil {
 		return did, err
 	}
-	c.patience = backupPatience
+	c.waitForBackups()
+	defer showWaiting(t.notes, "the region to read the backup and work through the changes")()
 	err = c.call(cmd.Context(), o.Method, path, in, &did)
 	return did, err
 }

@@ -1,11 +1,11 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,23 +17,25 @@ import (
 
 func newRestoreCommand() *cobra.Command {
 	out := new(Output)
-	var file, backup, data string
+	var file, backup, from, data string
 	var yes bool
 	cmd := &cobra.Command{
-		Use:   "restore --config FILE --backup FILE|--from-data DIR",
+		Use:   "restore --config FILE --from NAME|--backup FILE|--from-data DIR",
 		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: Arguments(cobra.NoArgs),
 		Long: "Makes the data directory of one node, from which a region is founded again that cannot go on. The restored node starts\n" +
 			"as the only voter; the others then join it with empty directories. Stop every node first. The restored region sends no mails,\n" +
 			"webhooks and logouts until domicile quiet end says that it is the real one, and no drill.\n\n" +
-			"--backup FILE, after all nodes were lost, wants an empty data directory. --from-data DIR, after the majority was lost for\n" +
-			"good, takes what one node still has on its disk, mostly newer than any backup. DIR is the data directory of this node,\n" +
-			"which is made over, or a copy of any node's, which stays as it is. It says up to when the data reaches and asks; without\n" +
-			"a terminal it wants --yes.\n\n" +
+			"--from and --backup are for a region that lost all nodes, and want a data directory without data. --from reads the backup\n" +
+			"location of the configuration: a name, a time for the last backup before it, or latest. --backup reads a file. Neither asks.\n\n" +
+			"--from-data DIR, after the majority was lost for good, takes what one node still has on its disk, mostly newer than any\n" +
+			"backup. DIR is the data directory of this node, which is made over, or a copy of any node's, which stays as it is. It says\n" +
+			"up to when the data reaches and asks; without a terminal it wants --yes.\n\n" +
 			"Refused: a data directory that another process uses, data of another region or cluster, a key that the key ring lacks, a\n" +
 			"node that is not among its seeds, and a region of which a seed still runs with data.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if file == "" || (backup == "") == (data == "") {
-				return Usagef("say for which node and from what: --config FILE, and --backup FILE or --from-data DIR")
+			sources := slices.DeleteFunc([]string{from, backup, data}, func(s string) bool { return s == "" })
+			if file == "" || len(sources) != 1 {
+				return Usagef("say for which node and from what: --config FILE, and one of --from NAME, --backup FILE and --from-data DIR")
 			}
 			cfg, err := config.Load(file)
 			if err != nil {
@@ -48,7 +50,11 @@ func newRestoreCommand() *cobra.Command {
 				}
 				return out.print(cmd.OutOrStdout(), report, table{rows: append(report.rows(), next...)})
 			}
-			report, err := restore(cmd.Context(), cfg, backup, cmd.ErrOrStderr())
+			restore := restoreFile
+			if from != "" {
+				restore = restoreFromLocation
+			}
+			report, err := restore(cmd, cfg, sources[0])
 			if err != nil {
 				return err
 			}
@@ -58,6 +64,7 @@ func newRestoreCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "configuration file of the node")
+	cmd.Flags().StringVar(&from, "from", "", "backup in the backup location: its `name`, a time, or latest")
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a node that is stopped")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before --from-data founds the region again")
@@ -65,7 +72,7 @@ func newRestoreCommand() *cobra.Command {
 	return cmd
 }
 
-func restore(ctx context.Context, cfg config.Config, backup string, log io.Writer) (backupReport, error) {
+func restoreFile(cmd *cobra.Command, cfg config.Config, backup string) (backupReport, error) {
 	f, err := os.Open(backup)
 	if err != nil {
 		return backupReport{}, err
@@ -75,11 +82,34 @@ func restore(ctx context.Context, cfg config.Config, backup string, log io.Write
 	if err != nil {
 		return backupReport{}, err
 	}
-	summary, err := node.Restore(ctx, cfg, f, warnings(log))
+	summary, err := node.Restore(cmd.Context(), cfg, backup, f, warnings(cmd.ErrOrStderr()))
 	if err != nil {
 		return backupReport{}, err
 	}
 	return newBackupReport(backup, info.Size(), summary), nil
+}
+
+// restoreFromLocation restores a backup in the configured location. It never asks, so that a job can run it.
+func restoreFromLocation(cmd *cobra.Command, cfg config.Config, wanted string) (report backupReport, err error) {
+	var l location
+	if l.store, l.keyring, err = node.OpenBackups(cmd.Context(), cfg); err != nil {
+		return report, err
+	}
+	found, doubt, err := l.find(cmd, wanted)
+	if err != nil {
+		return report, err
+	}
+	if doubt != nil && doubt.Serious {
+		return report, fmt.Errorf("nothing was restored, because %s may be the backup of a region that was started empty by accident: "+
+			"choose with --from %s, or --from %[1]s", found.Name, doubt.Older.Name)
+	}
+	err = l.read(cmd, found.Name, func(d *download) error {
+		summary, err := node.Restore(cmd.Context(), cfg, found.Name, d, warnings(cmd.ErrOrStderr()))
+		report = newBackupReport(found.Name, d.size, summary)
+		return err
+	})
+	report.Name = found.Name
+	return report, err
 }
 
 // restoreData shows what the directory holds and what may be missing, and continues after a confirmation.

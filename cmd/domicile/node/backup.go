@@ -2,61 +2,76 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"io"
-	"math"
-	"net/url"
+	"log/slog"
+	"sync/atomic"
 	"time"
 
-	"domicile/cluster/storage"
+	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
 	"domicile/console"
 	"domicile/console/backup"
-	"domicile/internal/egress"
+	"domicile/internal/api"
+	"domicile/internal/pause"
 )
 
-// backupStore returns the region's backup store, or nil if none is configured.
-func backupStore(cfg config.Config, k keys) (*backup.Store, error) {
+// backups is a node's part in scheduled backups. Its pointers are nil if the configuration names no location.
+type backups struct {
+	store        *backup.Store
+	bootstrap    *cluster.BootstrapCheck
+	keeper       *backup.Keeper
+	onDataVolume atomic.Bool
+}
+
+// bootstrapInterval is how often a node that waits to bootstrap lists the location.
+const bootstrapInterval = 2 * time.Second
+
+func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error) {
 	if cfg.Backup.To == "" {
-		return nil, nil
+		return new(backups), nil
 	}
-	place, err := backupPlace(cfg, k)
-	if err != nil {
-		return nil, fmt.Errorf("backup: %w", err)
-	}
-	identity := k.credentials.Identity()
-	return &backup.Store{Place: place, Identity: identity, KeysOf: storage.BackupKeys, Open: func(r io.Reader) (io.Reader, error) {
-		return storage.ReadBackup(r, k.keyring, identity)
-	}}, nil
-}
-
-// newBackups returns the job that takes scheduled backups, or nil without a store.
-func newBackups(cfg config.Config, store *backup.Store, o *observability, service *console.Service) func(context.Context) error {
-	if store == nil {
-		return nil
-	}
-	keeper := backup.New(backup.Config{
-		Store: store, Every: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
-		Take: service.Backup, Now: time.Now, Logger: o.logger,
-	})
-	o.registry.MustRegister(keeper.Gauge())
-	return keeper.Run
-}
-
-func backupPlace(cfg config.Config, k keys) (backup.Place, error) {
-	name, prefix, ok := cfg.Backup.Bucket()
-	if !ok {
-		return backup.Directory{Path: cfg.Backup.To, AnyDisk: cfg.Dev}, nil
-	}
-	s3 := &cfg.Backup.S3
-	address, err := url.Parse(s3.Endpoint)
+	store, err := newStore(cfg, k.credentials.Identity(), k.keyring, k.backupSecret)
 	if err != nil {
 		return nil, err
 	}
-	way := toChosen(cfg, egress.ToBackup, address, s3.AllowPrivate)
-	way.HeaderTimeout, way.TotalTimeout, way.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // a backup is one answer
-	return backup.NewBucket(backup.BucketConfig{
-		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Location: s3.Location, AccessKey: s3.AccessKey, SecretKey: k.backupSecret.Reveal(),
-		Transport: egress.New(way).HTTP().Transport,
+	guard := &backup.BootstrapGuard{Store: store, Logger: logger}
+	return &backups{store: store, bootstrap: &cluster.BootstrapCheck{Check: guard.Check, Interval: bootstrapInterval}}, nil
+}
+
+// schedule connects the store to the ledger, and returns the job that takes scheduled backups; nil without a store.
+func (b *backups) schedule(cfg config.Config, o *observability, node *cluster.Node, service *console.Service) func(context.Context) error {
+	if b.store == nil {
+		return nil
+	}
+	b.store.Lineage = func(ctx context.Context) (backup.Lineage, error) { return backup.LineageOf(ctx, node) }
+	b.keeper = backup.New(backup.Config{
+		Store: b.store, Every: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
+		Take: service.Backup, Leads: func() bool { return leads(node) }, Now: time.Now, Logger: o.logger,
 	})
+	o.registry.MustRegister(b.keeper)
+	return b.keeper.Run
+}
+
+// watchVolume warns if the backups are on the data volume. It checks every minute, because mounts come and go.
+func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
+	for b.store != nil && ctx.Err() == nil {
+		same := b.store.OnDataVolume(ctx)
+		if before := b.onDataVolume.Swap(same); same && !before {
+			logger.Warn(backup.DataVolumeWarning)
+		}
+		_ = pause.For(ctx, time.Minute)
+	}
+}
+
+// warnings returns the codes of this node's api.BackupWarning values.
+func (b *backups) warnings() (codes []string) {
+	if b.keeper == nil {
+		return nil
+	}
+	if block := b.keeper.Blocked(); block != "" {
+		codes = append(codes, string(block))
+	}
+	if b.onDataVolume.Load() {
+		codes = append(codes, api.BackupOnDataVolume)
+	}
+	return codes
 }

@@ -11,11 +11,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
+	"domicile/console/backup"
 	"domicile/internal/egress"
 	"domicile/internal/seal"
 )
@@ -57,21 +59,33 @@ func Check(ctx context.Context, file string) (Verdict, error) {
 			faults = append(faults, fmt.Errorf("%s: this machine cannot listen on %s: %w", listener.key, listener.address, err))
 		}
 	}
-	return Verdict{identity, n.warnings(time.Now())}, errors.Join(faults...)
+	return Verdict{identity, slices.Concat(n.warnings(time.Now()), n.serviceWarnings(ctx))}, errors.Join(faults...)
+}
+
+// allowList is a key of the configuration that allows private networks.
+type allowList struct {
+	key      string
+	networks []netip.Prefix
 }
 
 // shutNetworks reports the networks in allow_private that stay blocked anyway. A node still starts with such a list, as in earlier
 // releases.
-func shutNetworks(cfg config.Config) (faults []string) {
+func shutNetworks(cfg config.Config) []string {
+	return shutIn(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{"applications.allow_private", cfg.Applications.AllowPrivate},
+		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
+}
+
+// shutServiceNetworks is shutNetworks for the lists that Check only warns about. Earlier releases passed them, and the check runs before
+// every start.
+func shutServiceNetworks(cfg config.Config) []string {
+	return shutIn(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate})
+}
+
+func shutIn(cfg config.Config, lists ...allowList) (faults []string) {
 	if cfg.Dev {
 		return nil // calls loopback
 	}
-	for _, list := range []struct {
-		key      string
-		networks []netip.Prefix
-	}{
-		{"idp.allow_private", cfg.IdP.AllowPrivate}, {"applications.allow_private", cfg.Applications.AllowPrivate}, {"phone.allow_private", cfg.Phone.AllowPrivate},
-	} {
+	for _, list := range lists {
 		for _, network := range list.networks {
 			if !egress.Opens(network) {
 				faults = append(faults, fmt.Sprintf("%s: %s opens nothing, because this node's own ports, link-local and other special-use addresses "+
@@ -152,4 +166,42 @@ func (n *node) warnings(now time.Time) []string {
 		}
 	}
 	return found
+}
+
+// serviceWarnings lists problems with the backup location and with the mail server's token endpoint. Their outage must not keep a node
+// from starting, so they are checked at the same time, with a timeout.
+func (n *node) serviceWarnings(ctx context.Context) []string {
+	var location, volume, mail string
+	var checks sync.WaitGroup
+	if store := n.backups.store; store != nil {
+		checks.Go(func() {
+			if err := store.Check(ctx); err != nil {
+				location = "backups will fail: " + err.Error()
+			}
+		})
+		checks.Go(func() {
+			if store.OnDataVolume(ctx) {
+				volume = backup.DataVolumeWarning
+			}
+		})
+	}
+	checks.Go(func() { mail = mailOAuthWarning(ctx, n.cfg) })
+	checks.Wait()
+	return slices.DeleteFunc(append(shutServiceNetworks(n.cfg), location, volume, mail), func(s string) bool { return s == "" })
+}
+
+// mailOAuthWarning says why the node may not call mail.oauth.token_url, or returns "". It does not call it.
+func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
+	oauth := cfg.Mail.OAuth
+	address, err := url.Parse(oauth.TokenURL)
+	if err != nil || oauth.TokenURL == "" {
+		return ""
+	}
+	switch err := egress.New(toChosen(cfg, egress.ToMail, address, oauth.AllowPrivate)).Permits(ctx, oauth.TokenURL); {
+	case errors.Is(err, egress.ErrRefusedAddress):
+		return fmt.Sprintf("mail will fail: mail.oauth.token_url: %s: %v; a private network must be in mail.oauth.allow_private", address.Host, err)
+	case err != nil:
+		return fmt.Sprintf("mail will fail: mail.oauth.token_url: %s: %v", address.Host, err)
+	}
+	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
 	"domicile/cmd/domicile/node/services"
+	"domicile/console/backup"
 	"domicile/console/jobs"
 	"domicile/console/phone"
 	"domicile/fsm/state"
@@ -29,7 +30,7 @@ func providerPorts(node state.Viewer) []uint16 {
 }
 
 // newServices creates the services on top of the cluster, and the HTTP handler in front of them.
-func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node) (*services.Services, http.Handler, error) {
+func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node, backups *backup.Store) (*services.Services, http.Handler, error) {
 	region, regions := cfg.Directory()
 	agent := "Domicile (+" + region.URL + ")"
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: cfg.DNS.Servers})
@@ -37,10 +38,6 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 		return nil, nil, err
 	}
 	sender, err := newSender(cfg, k, node)
-	if err != nil {
-		return nil, nil, err
-	}
-	backups, err := backupStore(cfg, k)
 	if err != nil {
 		return nil, nil, err
 	}

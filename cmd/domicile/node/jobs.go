@@ -58,12 +58,8 @@ func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 func languageOf(cfg config.Config) *ui.Language { return ui.New().LanguageFor(cfg.Mail.Language, "") }
 
 // newScheduler creates the scheduler of the leader's jobs. The caller must run it.
-func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services) (*jobs.Scheduler, error) {
+func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services, backups *backups) (*jobs.Scheduler, error) {
 	sender, err := newSender(cfg, k, node)
-	if err != nil {
-		return nil, err
-	}
-	store, err := backupStore(cfg, k)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +79,7 @@ func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Nod
 		Webhooks: s.Console.Webhooks,
 		Recheck:  s.Console.RecheckDomains,
 		Refresh:  s.SignIn.RefreshProviders,
-		Backup:   newBackups(cfg, store, o, s.Console),
+		Backup:   backups.schedule(cfg, o, node, s.Console),
 		NewKey: func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 			key, err := oidc.NewSigningKey(k.keyring, place, time.Now(), use, expect)
 			return &key, err

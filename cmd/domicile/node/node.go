@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"syscall"
 	"time"
 
@@ -36,6 +38,7 @@ type node struct {
 	keys      keys
 	cluster   *cluster.Node
 	scheduler *jobs.Scheduler
+	backups   *backups
 
 	countsSince time.Time // whom it calls
 
@@ -57,16 +60,20 @@ func assemble(ctx context.Context, cfg config.Config) (_ *node, err error) {
 			err = errors.Join(err, n.close())
 		}
 	}()
+	if n.backups, err = newBackups(cfg, n.keys, n.logger); err != nil {
+		return nil, err
+	}
 	place := clusterConfig(cfg, n.keys)
+	place.BootstrapCheck = n.backups.bootstrap
 	place.Logger, place.Tracer, place.Describe = n.logger, n.tracing.Tracer("cluster"), n.describe
 	place.Exit = func(code int) { _ = n.output.Close(); os.Exit(code) }
 	if n.cluster, err = cluster.New(place); err != nil {
 		return nil, err
 	}
-	if n.services, n.handler, err = newServices(cfg, n.keys, n.observability, n.cluster); err != nil {
+	if n.services, n.handler, err = newServices(cfg, n.keys, n.observability, n.cluster, n.backups.store); err != nil {
 		return nil, err
 	}
-	if n.scheduler, err = newScheduler(cfg, n.keys, n.observability, n.cluster, n.services); err != nil {
+	if n.scheduler, err = newScheduler(cfg, n.keys, n.observability, n.cluster, n.services, n.backups); err != nil {
 		return nil, err
 	}
 	n.registry.MustRegister(certificateGauge{n.keys.live}, memoryGauge())
@@ -106,7 +113,7 @@ func (n *node) open(ctx context.Context) error {
 	if err := mayEnter(n.cfg); err != nil {
 		return err
 	}
-	for _, shut := range shutNetworks(n.cfg) {
+	for _, shut := range slices.Concat(shutNetworks(n.cfg), shutServiceNetworks(n.cfg)) {
 		n.logger.Warn(shut)
 	}
 	var err error
@@ -122,7 +129,7 @@ func (n *node) open(ctx context.Context) error {
 	n.ops, err = telemetry.NewOps(telemetry.OpsConfig{
 		Addr: n.cfg.OpsListen, Registry: n.registry, Level: n.level,
 		Live:     []telemetry.Check{{Name: "node", Probe: n.cluster.Live}},
-		Ready:    []telemetry.Check{{Name: "node", Probe: n.cluster.Ready}},
+		Ready:    []telemetry.Check{{Name: "node", Probe: n.ready}},
 		Warnings: []telemetry.Check{{Name: "certificate", Probe: n.keys.live.certificateFault}, {Name: "disk", Probe: n.cluster.DiskWarning}},
 		Status:   func() any { return n.status() },
 		Digest:   func() any { return digestOf(n.cluster) },
@@ -132,6 +139,14 @@ func (n *node) open(ctx context.Context) error {
 	}
 	if err != nil {
 		return errors.Join(err, n.cluster.Shutdown(context.WithoutCancel(ctx)))
+	}
+	return nil
+}
+
+// ready is the cluster's readiness, with the more useful reason if backups keep the region from bootstrapping.
+func (n *node) ready() error {
+	if err := n.cluster.Ready(); err != nil {
+		return cmp.Or(n.backups.bootstrap.Err(), err)
 	}
 	return nil
 }
@@ -146,6 +161,9 @@ type status struct {
 
 func (n *node) status() status {
 	s := status{Version: release.Version(), Build: release.Commit(), Status: n.cluster.Status()}
+	if err := n.ready(); err != nil {
+		s.Ready = err.Error()
+	}
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		s.PublicCertificate = &pair.Leaf.NotAfter
 	}
@@ -227,6 +245,10 @@ func (n *node) run(ctx context.Context) error {
 	})
 	group.Go(func() error {
 		n.scheduler.Run(failed)
+		return nil
+	})
+	group.Go(func() error {
+		n.backups.watchVolume(failed, n.logger)
 		return nil
 	})
 	group.Go(func() error {

@@ -39,6 +39,7 @@ func (n *node) describe(from int) ([]byte, error) {
 		KeyringError:  n.keys.reloads.lastRefusal(),
 		OperatorToken: n.keys.live.operatorHash() != [32]byte{}, Allowed: n.allowed(),
 		Since: n.countsSince, Called: called[min(from, len(called)):min(from+calledAtOnce, len(called))],
+		BackupWarnings: n.backups.warnings(),
 	})
 }
 
@@ -61,6 +62,7 @@ func (n *node) allowed() []api.Allowed {
 	return []api.Allowed{
 		row(egress.ToPeer, "all data", "nodes with a certificate of this cluster"),
 		row(egress.ToBackup, "all data, encrypted", cfg.Backup.To, hostOf(cfg.Backup.S3.Endpoint)),
+		row(egress.ToCredentials, "the node's identity token, if it has one", roleHost(cfg.Backup.S3)),
 		row(egress.ToProvider, "sign-in codes, client credentials", chosen(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
 		row(egress.ToApplication, "events about people, logs, logouts", chosen(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),

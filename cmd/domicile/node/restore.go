@@ -3,23 +3,23 @@ package node
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
-	"os"
 
 	"domicile/cluster"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
 )
 
-// Restore turns a backup into the data directory of the configuration's node.
-func Restore(ctx context.Context, cfg config.Config, backup *os.File, logger *slog.Logger) (storage.BackupSummary, error) {
+// Restore turns a backup into the data directory of the configuration's node. Errors begin with the backup's name.
+func Restore(ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger) (storage.BackupSummary, error) {
 	place, err := placeOf(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
 	summary, err := cluster.Restore(ctx, place, backup)
 	if err != nil {
-		return summary, fmt.Errorf("%s: %w", backup.Name(), err)
+		return summary, fmt.Errorf("%s: %w", name, err)
 	}
 	return summary, nil
 }

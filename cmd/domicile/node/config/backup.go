@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 )
@@ -27,11 +28,13 @@ type Keep struct {
 
 // S3 is the service that has the bucket.
 type S3 struct {
-	Endpoint      string         `yaml:"endpoint"`        // https URL. Required
-	Location      string         `yaml:"location"`        // the service's name for its region. Empty: detected
-	AccessKey     string         `yaml:"access_key"`      // Required
-	SecretKeyFile string         `yaml:"secret_key_file"` // Required
-	AllowPrivate  []netip.Prefix `yaml:"allow_private"`   // private networks of the service. Empty: public addresses only
+	Endpoint      string         `yaml:"endpoint"`                // https URL. Required
+	Location      string         `yaml:"location"`                // the service's name for its region. Empty: detected
+	AccessKey     string         `yaml:"access_key"`              // Required without a role
+	SecretKeyFile string         `yaml:"secret_key_file"`         // Required without a role
+	Role          string         `yaml:"role,omitempty"`          // source of temporary credentials: web_identity, container or instance. Empty: the keys
+	RoleEndpoint  string         `yaml:"role_endpoint,omitempty"` // URL of that source, without a path. Empty: Amazon's
+	AllowPrivate  []netip.Prefix `yaml:"allow_private"`           // private networks of the service. Empty: public addresses only
 }
 
 // Bucket returns the bucket and the prefix of its names; ok is false for a directory.
@@ -87,7 +90,30 @@ func (b *Backup) validate(dev bool, fault func(format string, args ...any)) {
 	if u, err := url.Parse(b.S3.Endpoint); err != nil || u.Host == "" || strings.Trim(u.Path, "/") != "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
 		fault("backup.s3.endpoint %q must be an https URL without a path, like https://s3.eu-central-1.amazonaws.com", b.S3.Endpoint)
 	}
-	if b.S3.AccessKey == "" || b.S3.SecretKeyFile == "" {
-		fault("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket")
+	b.S3.validateCredentials(dev, fault)
+}
+
+func (s *S3) validateCredentials(dev bool, fault func(format string, args ...any)) {
+	if s.Role == "" {
+		if s.AccessKey == "" || s.SecretKeyFile == "" {
+			fault("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket, or backup.s3.role in their place")
+		}
+		if s.RoleEndpoint != "" {
+			fault("backup.s3.role_endpoint has no effect without backup.s3.role")
+		}
+		return
+	}
+	if !slices.Contains([]string{"web_identity", "container", "instance"}, s.Role) {
+		fault("backup.s3.role %q must be web_identity, container or instance", s.Role)
+	}
+	if s.AccessKey != "" || s.SecretKeyFile != "" {
+		fault("backup.s3.role excludes backup.s3.access_key and backup.s3.secret_key_file")
+	}
+	switch {
+	case s.RoleEndpoint == "":
+	case !isOrigin(strings.TrimSuffix(s.RoleEndpoint, "/")):
+		fault("backup.s3.role_endpoint must be http(s)://host with no path")
+	case s.Role == "web_identity" && !dev && !strings.HasPrefix(s.RoleEndpoint, "https://"):
+		fault("backup.s3.role_endpoint must be an https URL, because it gets the identity token")
 	}
 }

@@ -51,6 +51,7 @@ func TestLoad_theDeployedExampleIsGood(t *testing.T) {
 }
 
 func TestLoad_faultsAreNamed(t *testing.T) {
+	const bucket = `backup: {to: "s3://b", s3: {endpoint: "https://127.0.0.1", `
 	for name, tc := range map[string]struct{ change, want string }{
 		"unknown key":          {"colour: blue\n", "colour"},
 		"wrong type":           {"drain_delay: soon\n", "soon"},
@@ -103,6 +104,11 @@ func TestLoad_faultsAreNamed(t *testing.T) {
 		"a directory's keys":   {"backup: {to: /mnt/b, s3: {access_key: a}}\n", "backup.to is a directory"},
 		"bucket without name":  {"backup: {to: \"s3:///x\", s3: {endpoint: \"https://s3.example.com\", access_key: a, secret_key_file: s}}\n", "must name a bucket"},
 		"bucket in clear":      {"backup: {to: \"s3://b\", s3: {endpoint: \"http://s3.example.com\", access_key: a, secret_key_file: s}}\n", "backup.s3.endpoint"},
+		"unknown role":         {bucket + "role: aws}}\n", "must be web_identity, container or instance"},
+		"role and keys":        {bucket + "role: instance, access_key: a}}\n", "backup.s3.role excludes"},
+		"endpoint of no role":  {bucket + "access_key: a, secret_key_file: s, role_endpoint: \"https://127.0.0.1\"}}\n", "without backup.s3.role"},
+		"endpoint with a path": {bucket + "role: container, role_endpoint: \"http://127.0.0.1/x\"}}\n", "with no path"},
+		"token in clear":       {bucket + "role: web_identity, role_endpoint: \"http://127.0.0.1\"}}\n", "must be an https URL"},
 		"bucket without keys":  {"backup: {to: \"s3://b\", s3: {endpoint: \"https://s3.example.com\"}}\n", "secret_key_file are required"},
 		"nothing at all":       {"region: \"\"\n", "data_dir is required"},
 	} {

@@ -1,0 +1,267 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"domicile/cluster/storage"
+	"domicile/cmd/domicile/node/services"
+	"domicile/console/backup"
+	"domicile/console/consoletest"
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/internal/seal"
+	"domicile/test/port"
+)
+
+// lostNode is the configuration of a node that does not run, with a backup directory.
+type lostNode struct {
+	t        *testing.T
+	dir      string
+	identity seal.Identity
+	keyring  *seal.Keyring
+}
+
+func newLostNode(t *testing.T) *lostNode {
+	n := &lostNode{t: t, dir: t.TempDir(), keyring: seal.GenerateKeyring()}
+	ca, caKey, err := seal.NewAuthority("us", time.Now())
+	n.must(err)
+	certificate, key, err := seal.IssueNode(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
+	n.must(err)
+	peer, err := port.Free(1)
+	n.must(err)
+	for name, content := range map[string][]byte{
+		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()), "keyring.json": n.keyring.Encode(),
+		"domicile.yaml": fmt.Appendf(nil, `{region: us, regions: [{id: us, name: US, url: "http://127.0.0.1"}], dev: true, data_dir: %s/data,
+			keyring_file: %[1]s/keyring.json, backup: {to: %[1]s},
+			peer: {listen: %q, advertise: %[2]q, certificate_file: %[1]s/us-1.pem, key_file: %[1]s/us-1.key, ca_file: %[1]s/ca.pem}}`, n.dir, peer[0]),
+	} {
+		n.must(os.WriteFile(n.path(name), content, 0o600))
+	}
+	credentials, err := seal.PeerTLS(n.path("us-1.pem"), n.path("us-1.key"), n.path("ca.pem"))
+	n.must(err)
+	n.identity = credentials.Identity()
+	return n
+}
+
+func (n *lostNode) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *lostNode) path(name string) string { return filepath.Join(n.dir, name) }
+
+// backUp writes the backup of a new ledger of v0.11 with some changes.
+func (n *lostNode) backUp(name string, changes int) {
+	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.EighthLevel)
+	for i := range changes {
+		ledger.Must("", &command.NoteNodes{Names: []string{fmt.Sprint("us-", i)}})
+	}
+	view, err := ledger.View(n.t.Context(), state.Local())
+	n.must(err)
+	n.must(WriteFile(n.t.Context(), n.path(name), func(w io.Writer) error { return storage.WriteBackup(w, view, n.keyring, n.identity) }))
+}
+
+// want runs a command with the configuration, and checks its exit status and a pattern in all that it prints.
+func (n *lostNode) want(code int, pattern string, args ...string) {
+	n.t.Helper()
+	out, complaint, got := (&shell{t: n.t}).bare("", append(args, "--config", n.path("domicile.yaml"))...)
+	if got != code || !regexp.MustCompile(`(?s)`+pattern).MatchString(out+complaint) {
+		n.t.Errorf("domicile %s: exit %d, want %d and %q:\n%s%s", strings.Join(args, " "), got, code, pattern, out, complaint)
+	}
+}
+
+func TestLocation_latestOfAnEmptiedRegionIsNotRestored(t *testing.T) {
+	const real, empty = "us-20261222T200000Z.backup", "us-20261222T210000Z.backup"
+	n := newLostNode(t)
+	n.want(1, "has no backups", "restore", "--from", "latest")
+	n.backUp(real, 5)
+	n.backUp(empty, 0)
+	n.want(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
+	warning := "warning: " + empty + ".*" + real
+	n.want(0, warning, "backup", "verify", "latest")
+	n.want(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
+	n.want(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
+	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the refused restore left a directory: %v", err)
+	}
+	n.want(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
+	n.want(1, "is not empty", "restore", "--from", empty)
+}
+
+func TestLocation_refusals(t *testing.T) {
+	const name = "us-20261222T200000Z.backup"
+	n := newLostNode(t)
+	n.want(0, "wrote, read and deleted", "backup", "probe")
+	n.want(0, "nothing was changed", "backup", "start-over")
+	n.backUp(name, 1)
+	n.want(2, "--out FILE", "backup", "get", name)
+	n.want(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
+	n.want(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
+	n.want(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
+	n.want(2, "--yes", "backup", "start-over")
+	n.want(0, "kept forever", "backup", "start-over", "--yes")
+	n.want(0, "kept forever", "backup", "list")
+
+	info, err := os.Stat(n.path(name))
+	n.must(err)
+	n.must(os.Truncate(n.path(name), info.Size()-1))
+	n.want(1, name, "backup", "get", name, "--out", n.path("copy"))
+	n.want(1, name, "restore", "--from", "latest")
+	for _, left := range []string{"copy", "data"} {
+		if _, err := os.Stat(n.path(left)); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("a damaged backup left %s: %v", left, err)
+		}
+	}
+}
+
+// withBackups gives a shell's region a backup directory. open is Store.Open.
+func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
+	return func(p *services.Parts) {
+		p.Backups = &backup.Store{Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: consoletest.Identity, Open: open}
+	}
+}
+
+func TestOrgRestore_doesNotWaitForAFailedLocation(t *testing.T) {
+	s := newShell(t, withBackups(filepath.Join(t.TempDir(), "missing"), nil))
+	s.run("org", "create", "acme")
+	// The first retry would come after this deadline.
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
+	defer cancel()
+	for _, args := range [][]string{{"org", "restore", "acme", "--from", "2030-01-01T00:00:00Z", "--dry-run"}, {"backup", "now"}, {"backup", "list"}} {
+		if err := s.in(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
+			t.Errorf("%q: %v", args, err)
+		}
+	}
+}
+
+// watched is an output that calls a function once it has a text.
+type watched struct {
+	text string
+	seen func()
+}
+
+func (w watched) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(w.text)) {
+		w.seen()
+	}
+	return len(p), nil
+}
+
+// until runs a command, and calls seen when it prints a text to standard error.
+func (s *shell) until(ctx context.Context, address, text string, seen func(), args ...string) error {
+	root := New("test")
+	root.SetErr(watched{text, seen})
+	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.file))
+}
+
+func TestClient_saysWhyItWaits(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	busy := s.behind(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodGet {
+			return false
+		}
+		w.Header().Set("Retry-After", "30")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		fmt.Fprint(w, `{"status":503,"detail":"the backup is still being read"}`)
+		return true
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	err := s.until(ctx, busy, "waiting: the backup is still being read", cancel, "org", "restore", "acme", "--from", "any", "--dry-run")
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("the command did not give its reason: %v", err)
+	}
+}
+
+// The backup fails only after the command has shown progress, and so after the response has begun.
+func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
+	shown, show := context.WithTimeout(t.Context(), time.Minute)
+	defer show()
+	dir := t.TempDir()
+	s := newShell(t, withBackups(dir, func(io.Reader) (io.Reader, error) {
+		<-shown.Done()
+		return nil, errors.New("injected fault")
+	}))
+	err := s.until(t.Context(), s.url, "writing and verifying", show, "backup", "now")
+	if !errors.Is(shown.Err(), context.Canceled) || err == nil || !strings.Contains(err.Error(), "injected fault") {
+		t.Errorf("progress: %v; result: %v", shown.Err(), err)
+	}
+	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); len(files) > 0 {
+		t.Errorf("left %q", files)
+	}
+}
+
+func FuzzFollowBackup(f *testing.F) {
+	f.Add(`{"size":1}` + "\n" + `{"size":2,"backup":{"name":"us.backup"}}`)
+	f.Add(`{"size":1}`)
+	f.Fuzz(func(t *testing.T, body string) {
+		if last, err := followBackup(strings.NewReader(body), io.Discard); err == nil && (last.Backup == nil || last.Error != "") {
+			t.Errorf("%q counts as a complete backup", body)
+		}
+	})
+}
+
+func TestManual_listsWhatWasRevokedSinceTheBackup(t *testing.T) {
+	s := newShell(t)
+	create := func(args ...string) string {
+		var made struct {
+			ID       string `json:"id"`
+			ClientID string `json:"client_id"`
+		}
+		s.json(&made, args...)
+		if made.ID == "" {
+			return made.ClientID
+		}
+		return made.ID
+	}
+	acme := create("org", "create", "acme")
+	early, token, client := create("token", "create", "acme"), create("token", "create", "acme"), create("scim-client", "create", "acme")
+	key, ownKey := create("key", "create", "--name", "Region", "--right", "people:read"), create("key", "create", "--name", "Own", "--right", "people:read", "--of", "acme")
+	s.run("token", "revoke", "acme", early)
+	since := time.Now().Add(time.Hour)
+	s.ledger.Stop(since)
+	s.run("token", "revoke", "acme", token)
+	s.run("scim-client", "delete", "acme", client)
+	s.run("key", "revoke", key, "--yes")
+	s.run("key", "revoke", ownKey, "--of", "acme", "--yes")
+	dir := t.TempDir()
+	s.run("audit", "export", "acme", "--out", filepath.Join(dir, "acme.jsonl"))
+	s.run("audit", "export", "--out", filepath.Join(dir, "region.jsonl"))
+
+	manual, err := os.ReadFile("../../../docs/backup.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := regexp.MustCompile("(?s)```sh\nsince=\\S+(.*?)```").FindSubmatch(manual)
+	if script == nil {
+		t.Fatal("the manual has no script")
+	}
+	shell := exec.CommandContext(t.Context(), "sh", "-ec", "since="+since.UTC().Format(time.RFC3339)+string(script[1]))
+	shell.Dir = dir
+	out, err := shell.CombinedOutput()
+	var got []string
+	for line := range strings.Lines(string(out)) {
+		got = append(got, strings.Join(strings.Fields(line)[1:], " "))
+	}
+	want := []string{"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client, "key.deleted " + acme + " " + ownKey, "key.deleted region " + key}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}

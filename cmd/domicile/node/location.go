@@ -1,0 +1,92 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/url"
+	"time"
+
+	"domicile/cluster/storage"
+	"domicile/cmd/domicile/node/config"
+	"domicile/console/backup"
+	"domicile/internal/egress"
+	"domicile/internal/seal"
+)
+
+// OpenBackups returns the backup location of a configuration, and the key ring that opens its backups. It needs no running node, and of the
+// node's files only the peer certificate, the key ring and the bucket's key.
+func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.Keyring, error) {
+	if cfg.Backup.To == "" {
+		return nil, nil, errors.New("the configuration names no backup location in backup.to")
+	}
+	credentials, err := seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	keyring, err := loadKeyring(ctx, cfg)
+	if err != nil {
+		return nil, nil, err
+	}
+	var secret seal.Secret
+	if file := cfg.Backup.S3.SecretKeyFile; file != "" {
+		if secret, err = seal.ReadSecretFile(file); err != nil {
+			return nil, nil, err
+		}
+	}
+	store, err := newStore(cfg, credentials.Identity(), keyring, secret)
+	return store, keyring, err
+}
+
+func newStore(cfg config.Config, identity seal.Identity, keyring *seal.Keyring, secret seal.Secret) (*backup.Store, error) {
+	place, err := backupPlace(cfg, secret)
+	if err != nil {
+		return nil, fmt.Errorf("backup: %w", err)
+	}
+	return &backup.Store{
+		Place: place, Identity: identity, KeysOf: storage.BackupKeys,
+		Open: func(r io.Reader) (io.Reader, error) { return storage.ReadBackup(r, keyring, identity) },
+		LabelOf: func(r io.Reader) (backup.Label, error) {
+			label, err := storage.ReadBackupLabel(r)
+			return backup.Label(label), err
+		},
+	}, nil
+}
+
+func backupPlace(cfg config.Config, secret seal.Secret) (backup.Place, error) {
+	name, prefix, ok := cfg.Backup.Bucket()
+	if !ok {
+		return backup.Directory{Path: cfg.Backup.To, AnyDisk: cfg.Dev, DataDir: cfg.DataDir}, nil
+	}
+	s3 := cfg.Backup.S3
+	address, err := url.Parse(s3.Endpoint)
+	if err != nil {
+		return nil, err
+	}
+	client := toChosen(cfg, egress.ToBackup, address, s3.AllowPrivate)
+	client.HeaderTimeout, client.TotalTimeout, client.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // A backup is one response.
+	return backup.NewBucket(backup.BucketConfig{
+		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Location: s3.Location, AccessKey: s3.AccessKey, SecretKey: secret.Reveal(),
+		Role: roleOf(s3), Transport: egress.New(client).HTTP().Transport,
+	})
+}
+
+// roleOf returns the bucket's role, or nil if it has static keys.
+func roleOf(s3 config.S3) *backup.Role {
+	if s3.Role == "" {
+		return nil
+	}
+	return &backup.Role{Source: s3.Role, Endpoint: s3.RoleEndpoint, Location: s3.Location}
+}
+
+// roleHost returns the host that provides the role's credentials, or "" if none is called.
+func roleHost(s3 config.S3) string {
+	if role := roleOf(s3); role != nil {
+		if u, err := role.URL(); err == nil {
+			return u.Host
+		}
+	}
+	return ""
+}

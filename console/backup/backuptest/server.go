@@ -1,0 +1,173 @@
+package backuptest
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/md5"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// The bucket's name, and the access key that the server accepts.
+const (
+	Bucket    = "backups"
+	AccessKey = "made-up-access-key"
+)
+
+// Options say which service the server imitates.
+type Options struct {
+	// ObjectLock makes uploads without a checksum fail, and deletions leave a delete marker.
+	ObjectLock bool
+	// Google serves TLS, takes the bucket's name from the host, and refuses uploads in parts.
+	Google bool
+}
+
+// Server is the service.
+type Server struct {
+	*httptest.Server
+	// Denied makes every request fail with AccessDenied while it is set.
+	Denied atomic.Bool
+
+	options Options
+	mu      sync.Mutex
+	objects map[string][]byte
+	uploads map[string][]byte // the parts so far, by key
+}
+
+// New starts a server for one test.
+func New(t testing.TB, options Options) *Server {
+	s := &Server{options: options, objects: make(map[string][]byte), uploads: make(map[string][]byte)}
+	s.Server = httptest.NewUnstartedServer(s)
+	if options.Google {
+		s.StartTLS()
+	} else {
+		s.Start()
+	}
+	t.Cleanup(s.Close)
+	return s
+}
+
+// Objects returns the contents of the bucket, by key.
+func (s *Server) Objects() map[string][]byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.objects)
+}
+
+// Rename gives an object another key.
+func (s *Server) Rename(from, to string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	content := s.objects[from]
+	delete(s.objects, from)
+	s.objects[to] = content
+}
+
+// ServeHTTP implements http.Handler.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	bucket, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	if s.options.Google {
+		bucket, key = strings.TrimSuffix(r.Host, ".storage.googleapis.com"), strings.TrimPrefix(r.URL.Path, "/")
+	}
+	body, err := payload(r)
+	sum := md5.Sum(body)
+	switch checksum := r.Header.Get("Content-Md5"); {
+	case err != nil:
+		fail(w, http.StatusBadRequest, "IncompleteBody")
+	case !strings.Contains(r.Header.Get("Authorization"), "Credential="+AccessKey+"/"):
+		fail(w, http.StatusForbidden, "InvalidAccessKeyId")
+	case s.Denied.Load():
+		fail(w, http.StatusForbidden, "AccessDenied")
+	case bucket != Bucket:
+		fail(w, http.StatusNotFound, "NoSuchBucket")
+	case checksum != "" && checksum != base64.StdEncoding.EncodeToString(sum[:]):
+		fail(w, http.StatusBadRequest, "BadDigest")
+	case checksum == "" && s.options.ObjectLock && r.Method == http.MethodPut:
+		fail(w, http.StatusBadRequest, "InvalidRequest")
+	case s.options.Google && r.URL.Query().Has("uploads"):
+		fail(w, http.StatusNotImplemented, "NotImplemented")
+	default:
+		s.serve(w, r, key, body)
+	}
+}
+
+func (s *Server) serve(w http.ResponseWriter, r *http.Request, key string, body []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	query := r.URL.Query()
+	w.Header().Set("ETag", `"etag"`)
+	switch part := query.Has("uploadId"); {
+	case query.Has("location"):
+		fmt.Fprint(w, "<LocationConstraint/>")
+	case key == "":
+		fmt.Fprint(w, "<ListBucketResult>")
+		for _, key := range slices.Sorted(maps.Keys(s.objects)) {
+			if strings.HasPrefix(key, query.Get("prefix")) {
+				fmt.Fprintf(w, "<Contents><Key>%s</Key></Contents>", key)
+			}
+		}
+		fmt.Fprint(w, "</ListBucketResult>")
+	case query.Has("uploads"):
+		delete(s.uploads, key)
+		fmt.Fprint(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
+	case part && r.Method == http.MethodPut:
+		s.uploads[key] = append(s.uploads[key], body...)
+	case part && r.Method == http.MethodPost:
+		s.objects[key] = s.uploads[key]
+		fmt.Fprintf(w, "<CompleteMultipartUploadResult><Bucket>%s</Bucket></CompleteMultipartUploadResult>", Bucket)
+	case part:
+		w.WriteHeader(http.StatusNoContent)
+	case r.Method == http.MethodPut:
+		s.objects[key] = body
+	case r.Method == http.MethodDelete:
+		delete(s.objects, key)
+		w.Header().Set("X-Amz-Delete-Marker", fmt.Sprint(s.options.ObjectLock))
+		w.WriteHeader(http.StatusNoContent)
+	default:
+		content, ok := s.objects[key]
+		if !ok {
+			fail(w, http.StatusNotFound, "NoSuchKey")
+			return
+		}
+		http.ServeContent(w, r, "", time.Now(), bytes.NewReader(content))
+	}
+}
+
+// payload reads a request's body, and removes the signed chunks that clients use without TLS.
+func payload(r *http.Request) ([]byte, error) {
+	if !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
+		return io.ReadAll(r.Body)
+	}
+	var body bytes.Buffer
+	for in := bufio.NewReader(r.Body); ; {
+		var size int64
+		line, err := in.ReadString('\n')
+		if err == nil {
+			_, err = fmt.Sscanf(line, "%x;", &size)
+		}
+		if err != nil || size == 0 {
+			return body.Bytes(), err
+		}
+		if _, err := io.CopyN(&body, in, size); err != nil {
+			return nil, err
+		}
+		if _, err := in.Discard(len("\r\n")); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func fail(w http.ResponseWriter, status int, code string) {
+	w.WriteHeader(status)
+	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>refused by the imitation</Message></Error>", code)
+}

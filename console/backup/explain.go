@@ -1,0 +1,57 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+
+	"github.com/minio/minio-go/v7"
+
+	"domicile/internal/egress"
+)
+
+const invalidCredentials = "the service rejects the credentials: check the keys, or the role, in backup.s3"
+
+// causes explains the error codes of S3 that a configuration can cause.
+var causes = map[string]string{
+	minio.NoSuchBucket:             "the bucket does not exist: check backup.to and backup.s3.endpoint",
+	minio.AccessDenied:             "the credentials lack a permission for the bucket",
+	"InvalidAccessKeyId":           invalidCredentials,
+	"SignatureDoesNotMatch":        invalidCredentials,
+	"AuthorizationHeaderMalformed": "the bucket is in another region: check backup.s3.location",
+	"RequestTimeTooSkewed":         "this machine's clock differs from the service's",
+}
+
+// explain turns an error of minio-go into one that names the cause. Only a missing object is fs.ErrNotExist; a missing bucket is not.
+func explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	switch code := minio.ToErrorResponse(err).Code; {
+	case code == minio.NoSuchKey:
+		return fmt.Errorf("%w: %w", fs.ErrNotExist, err)
+	case causes[code] != "":
+		return fmt.Errorf("%s (%s: %w)", causes[code], code, err)
+	case code != "":
+		return fmt.Errorf("%s: %w", code, err)
+	case errors.Is(err, egress.ErrRefusedAddress):
+		return fmt.Errorf("%s; a private network must be in backup.s3.allow_private", describe(err))
+	}
+	if _, ok := errors.AsType[*url.Error](err); ok {
+		return errors.New(describe(err))
+	}
+	return err
+}
+
+// describe returns the text of a failed request without its URL, and with the details that egress hides from tenants. The operator chose
+// this address, and needs them.
+func describe(err error) string {
+	if e, ok := errors.AsType[*egress.Error](err); ok {
+		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)
+	}
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		return e.Err.Error()
+	}
+	return err.Error()
+}

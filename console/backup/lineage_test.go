@@ -1,0 +1,282 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+)
+
+// lostRegion returns a region that has left three backups in a directory.
+func lostRegion(t *testing.T) (lost *world, backups []string) {
+	t.Helper()
+	lost = newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	lost.seq = 1000
+	lost.runHours(t, 3)
+	return lost, lost.files(t)
+}
+
+// successor returns an empty region that is bootstrapped a day later, when all of w's backups have expired.
+func (w *world) successor() *world {
+	next := newWorld(w.Place)
+	next.now = w.now.Add(day)
+	next.lineage = Lineage{Founded: next.now}
+	return next
+}
+
+// nextLeader returns a node of the same region that has nothing but the ledger.
+func (w *world) nextLeader() *world {
+	next := newWorld(w.Place)
+	next.now, next.lineage, next.seq = w.now, w.lineage, w.seq
+	return next
+}
+
+func (w *world) startOver(t *testing.T) {
+	t.Helper()
+	if _, err := w.StartOver(t.Context(), func([]Backup) error { return nil }, func(int) {}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (w *world) wantFiles(t *testing.T, names []string) {
+	t.Helper()
+	files := w.files(t)
+	for _, name := range names {
+		if !slices.Contains(files, name) {
+			t.Errorf("%s was deleted; left: %q", name, files)
+		}
+	}
+}
+
+// wantBlocked checks the metric that the alert uses.
+func (w *world) wantBlocked(t *testing.T, want Block) {
+	t.Helper()
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(w.Keeper)
+	families, err := registry.Gather()
+	if err != nil || families[0].GetName() != "domicile_backup_blocked" {
+		t.Fatal(families, err)
+	}
+	var got Block
+	for _, metric := range families[0].GetMetric() {
+		if metric.GetGauge().GetValue() == 1 {
+			got += Block(metric.GetLabel()[0].GetValue())
+		}
+	}
+	if got != want {
+		t.Errorf("blocked for the reason %q, want %q", got, want)
+	}
+}
+
+func wantEarlier(t *testing.T, err error, newest string) {
+	t.Helper()
+	if earlier, ok := errors.AsType[*EarlierError](err); !ok || earlier.Newest.Name != newest {
+		t.Errorf("got %v, want an objection that names %s", err, newest)
+	}
+}
+
+func TestKeeper_emptySuccessorWritesNothing(t *testing.T) {
+	lost, backups := lostRegion(t)
+	empty := lost.successor()
+	for _, op := range []string{"list", "open"} {
+		empty.Place = failing(lost.Place, op)
+		if err := empty.Run(t.Context()); err == nil {
+			t.Errorf("the check passed although %s fails", op)
+		}
+		empty.wantBlocked(t, Unchecked)
+	}
+	empty.Place = lost.Place
+	behind := empty.nextLeader()
+	behind.now = start.Add(-day)
+	for _, w := range []*world{empty, empty.nextLeader(), behind} {
+		wantEarlier(t, w.Run(t.Context()), backups[2])
+		_, err := w.Add(t.Context(), w.now, w.Take)
+		wantEarlier(t, err, backups[2])
+		w.wantBlocked(t, EarlierBackups)
+		if files := w.files(t); w.taken > 0 || w.proven.Load() != 0 || !slices.Equal(files, backups) {
+			t.Errorf("took %d backups, proved %d, and left %q", w.taken, w.proven.Load(), files)
+		}
+	}
+	empty.Leads = func() bool { return false }
+	empty.wantBlocked(t, "")
+}
+
+// An empty directory, such as a mount point without its mount, does not lift the protection of the real one.
+func TestKeeper_checksEachLocation(t *testing.T) {
+	lost, backups := lostRegion(t)
+	empty := lost.successor()
+	empty.Place = Directory{Path: t.TempDir(), AnyDisk: true}
+	empty.runHours(t, 1)
+	empty.Place = lost.Place
+	wantEarlier(t, empty.Run(t.Context()), backups[2])
+}
+
+func TestKeeper_hangingCheckIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		w := newWorld(faulty{Directory{Path: t.TempDir(), AnyDisk: true}, func(string, string) error { <-release; return nil }})
+		done := make(chan error)
+		go func() { done <- w.Run(t.Context()) }()
+		time.Sleep(2 * QuickTimeout)
+		w.wantBlocked(t, Unchecked)
+		close(release)
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+		w.wantBlocked(t, "")
+	})
+}
+
+func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
+	first, firstBackups := lostRegion(t)
+	second := first.successor()
+	refusal := errors.New("no")
+	if _, err := second.StartOver(t.Context(), func([]Backup) error { return refusal }, nil); err != refusal || !slices.Equal(second.files(t), firstBackups) {
+		t.Fatalf("without consent: %v, %q", err, second.files(t))
+	}
+	second.startOver(t)
+	second.runHours(t, 5)
+	second.wantBlocked(t, "")
+	second = second.nextLeader()
+	second.runHours(t, 5)
+	second.wantFiles(t, firstBackups)
+	all, err := second.List(t.Context())
+	if err != nil || len(all) != 6 {
+		t.Fatalf("want three backups of each region: %v, %v", all, err)
+	}
+	secondBackups := []string{all[2].Name, all[1].Name, all[0].Name}
+
+	third := second.successor()
+	wantEarlier(t, (&BootstrapGuard{Store: third.Store}).Check(t.Context()), all[0].Name)
+	wantEarlier(t, third.Run(t.Context()), all[0].Name)
+
+	// Each region is restored in turn. Neither deletes the first one's backups, nor the other's.
+	for _, restored := range []*world{first.nextLeader(), second.nextLeader()} {
+		restored.now, restored.lineage.Restored = third.now, true
+		restored.runHours(t, 5)
+		third.now = restored.now.Add(day)
+		restored.wantFiles(t, firstBackups)
+		if restored.taken != 5 {
+			t.Errorf("the restored region took %d backups", restored.taken)
+		}
+		if restored.lineage.Founded.Equal(start) {
+			restored.wantFiles(t, secondBackups)
+		}
+	}
+}
+
+// The backup after start-over is what uses the override up, so it must not wait for the schedule, or inherit a keep file.
+func TestStartOver_nextBackupFollowsAtOnce(t *testing.T) {
+	w, _ := lostRegion(t)
+	w.startOver(t)
+	if err := w.Place.Delete(t.Context(), nameOf("eu", w.now)); err != nil {
+		t.Fatal(err)
+	}
+	w.run(t)
+	wantEarlier(t, (&BootstrapGuard{Store: w.Store}).Check(t.Context()), nameOf("eu", w.now.Add(time.Second)))
+}
+
+func TestKeeper_restoredAndUpgradedRegionsAreExempt(t *testing.T) {
+	for name, lineage := range map[string]Lineage{"upgraded": {}, "restored": {Founded: start.Add(-day), Restored: true}} {
+		lost, backups := lostRegion(t)
+		w := lost.nextLeader()
+		w.lineage = lineage
+		w.run(t) // The other region's backup is fresh, and must not count.
+		w.now = w.now.Add(time.Minute)
+		w.runHours(t, 5)
+		w.wantFiles(t, backups)
+		if files := w.files(t); w.taken != 6 || len(files) != 6 {
+			t.Errorf("%s: took %d backups, and left %q", name, w.taken, files)
+		}
+	}
+}
+
+func TestBootstrapGuard(t *testing.T) {
+	lost, backups := lostRegion(t)
+	w := lost.successor()
+	guard := &BootstrapGuard{Store: w.Store, Logger: w.Logger}
+	w.Place = failing(lost.Place, "list")
+	if err := guard.Check(t.Context()); err != nil || !strings.Contains(w.log.String(), "injected fault") {
+		t.Errorf("an unreadable location: %v; log: %s", err, &w.log)
+	}
+	// Listing the backups is enough, and a later outage does not make the node forget them.
+	for _, place := range []Place{failing(lost.Place, "open"), lost.Place, failing(lost.Place, "list")} {
+		w.Place = place
+		wantEarlier(t, guard.Check(t.Context()), backups[2])
+	}
+	w.Place = lost.Place
+	if err := os.Remove(filepath.Join(lost.Place.String(), markName)); err != nil {
+		t.Fatal(err)
+	}
+	wantEarlier(t, guard.Check(t.Context()), backups[2])
+
+	other := lost.successor()
+	other.Identity.Cluster = "c2"
+	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
+		t.Errorf("the backups of another cluster: %v", err)
+	}
+	w.startOver(t)
+	if err := guard.Check(t.Context()); err != nil {
+		t.Errorf("after start-over: %v", err)
+	}
+}
+
+func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		w := newWorld(faulty{Directory{}, func(string, string) error { <-release; return os.ErrClosed }})
+		if err := w.Check(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Check: %v", err)
+		}
+		for range maxCalls - 1 {
+			if _, err := w.List(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("List: %v", err)
+			}
+		}
+		if _, err := w.List(t.Context()); !errors.Is(err, errStuck) {
+			t.Errorf("hanging calls pile up: %v", err)
+		}
+	})
+}
+
+func TestLineageOf(t *testing.T) {
+	home := state.Identity{Region: "eu", Cluster: "c1"}
+	ledger := fsmtest.New(t, home, command.FirstLevel)
+	if _, err := LineageOf(t.Context(), ledger); err == nil {
+		t.Error("a ledger at level 1 passes for an upgraded one")
+	}
+	if l, err := LineageOf(t.Context(), fsmtest.New(t, home, command.EighthLevel)); err != nil || l != (Lineage{}) {
+		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
+	}
+	ledger.Must("", &command.RaiseLevel{Level: command.MaxLevel})
+	if l, err := LineageOf(t.Context(), ledger); err != nil || l.Founded.IsZero() || l.Restored {
+		t.Errorf("a new ledger: %+v, %v", l, err)
+	}
+
+	view, err := ledger.View(t.Context(), state.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var snapshot bytes.Buffer
+	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+		t.Fatal(err)
+	}
+	ledger.Must("", &command.EndQuiet{})
+	if l, err := LineageOf(t.Context(), ledger); err != nil || l != (Lineage{view.Founded().UTC(), true}) {
+		t.Errorf("a restored ledger: %+v, %v", l, err)
+	}
+}

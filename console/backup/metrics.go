@@ -1,0 +1,30 @@
+package backup
+
+import "github.com/prometheus/client_golang/prometheus"
+
+var (
+	provenDesc = prometheus.NewDesc("domicile_backup_proven_timestamp_seconds",
+		"When the newest backup by schedule was taken that this node, leading, has read back whole; 0: none.", nil, nil)
+	blockedDesc = prometheus.NewDesc("domicile_backup_blocked",
+		"1 on a leader that neither takes nor deletes backups, because it cannot check the location (unchecked) "+
+			"or found backups of an earlier region there (earlier_backups).", []string{"reason"}, nil)
+)
+
+// Describe implements prometheus.Collector.
+func (k *Keeper) Describe(descs chan<- *prometheus.Desc) {
+	descs <- provenDesc
+	descs <- blockedDesc
+}
+
+// Collect implements prometheus.Collector.
+func (k *Keeper) Collect(metrics chan<- prometheus.Metric) {
+	metrics <- prometheus.MustNewConstMetric(provenDesc, prometheus.GaugeValue, float64(k.proven.Load()))
+	blocked := k.Blocked()
+	for _, reason := range []Block{Unchecked, EarlierBackups} {
+		value := 0.0
+		if reason == blocked {
+			value = 1
+		}
+		metrics <- prometheus.MustNewConstMetric(blockedDesc, prometheus.GaugeValue, value, string(reason))
+	}
+}

@@ -1,0 +1,138 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"domicile/internal/egress"
+)
+
+// The sources of role credentials, as the configuration names them.
+const (
+	WebIdentity = "web_identity"
+	Container   = "container"
+	Instance    = "instance"
+)
+
+// The variables that Kubernetes and Amazon ECS set for a role.
+const (
+	envTokenFile   = "AWS_WEB_IDENTITY_TOKEN_FILE"
+	envRoleARN     = "AWS_ROLE_ARN"
+	envRegion      = "AWS_REGION"
+	envRelativeURI = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"
+	envFullURI     = "AWS_CONTAINER_CREDENTIALS_FULL_URI"
+)
+
+// Role is a source of temporary credentials for a bucket.
+type Role struct {
+	Source   string // WebIdentity, Container or Instance
+	Endpoint string // scheme and host that replace the source's default; "": the default
+	Location string // the bucket's region; "": unknown
+}
+
+// roleSources has a row for each source. minio-go selects the source by the environment, so the variables that it prefers must be unset.
+// Otherwise it would send one source's token to another's endpoint.
+var roleSources = map[string]struct {
+	unset []string
+	url   func(Role) (string, error)
+}{
+	WebIdentity: {nil, Role.webIdentityURL},
+	Container:   {[]string{envTokenFile}, Role.containerURL},
+	Instance: {[]string{envTokenFile, envRelativeURI, envFullURI}, func(r Role) (string, error) {
+		return cmp.Or(r.Endpoint, credentials.DefaultIAMRoleEndpoint), nil
+	}},
+}
+
+// URL returns the endpoint that provides the credentials. It does not call it.
+func (r Role) URL() (*url.URL, error) {
+	source, ok := roleSources[r.Source]
+	if !ok {
+		return nil, fmt.Errorf("there is no source %q", r.Source)
+	}
+	for _, name := range source.unset {
+		if os.Getenv(name) != "" {
+			return nil, fmt.Errorf("%s is set, which belongs to another source", name)
+		}
+	}
+	r.Endpoint = strings.TrimRight(r.Endpoint, "/")
+	address, err := source.url(r)
+	if err != nil {
+		return nil, err
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return nil, errors.New("the environment does not name a valid endpoint")
+	}
+	return u, nil
+}
+
+func (r Role) webIdentityURL() (string, error) {
+	if os.Getenv(envTokenFile) == "" || os.Getenv(envRoleARN) == "" {
+		return "", fmt.Errorf("%s and %s must be set", envTokenFile, envRoleARN)
+	}
+	// Amazon's global endpoint is in the United States, so it is never the default.
+	switch region := cmp.Or(r.Location, os.Getenv(envRegion)); {
+	case r.Endpoint != "":
+		return r.Endpoint, nil
+	case region == "" || strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
+		return "", fmt.Errorf("backup.s3.location or %s must name the region, or backup.s3.role_endpoint the token service", envRegion)
+	case strings.HasPrefix(region, "cn-"):
+		return "https://sts." + region + ".amazonaws.com.cn", nil
+	default:
+		return "https://sts." + region + ".amazonaws.com", nil
+	}
+}
+
+func (r Role) containerURL() (string, error) {
+	switch path, full := os.Getenv(envRelativeURI), os.Getenv(envFullURI); {
+	case strings.HasPrefix(path, "/"):
+		return cmp.Or(r.Endpoint, credentials.DefaultECSRoleEndpoint) + path, nil
+	case path != "" || full == "":
+		return "", fmt.Errorf("%s must be a path, or %s a URL", envRelativeURI, envFullURI)
+	case r.Endpoint != "":
+		return "", fmt.Errorf("%s and backup.s3.role_endpoint both name the endpoint", envFullURI)
+	default:
+		return full, nil
+	}
+}
+
+// roleProvider is minio-go's provider with errors that name the role. An incomplete environment fails the backups, not the node's start.
+type roleProvider struct {
+	credentials.IAM
+	source string
+	err    error // of Role.URL
+}
+
+func (r Role) credentials() *credentials.Credentials {
+	u, err := r.URL()
+	p := &roleProvider{source: r.Source, err: err}
+	if err == nil {
+		p.Endpoint, p.Client = u.String(), egress.ForEndpoint(egress.ToCredentials, u)
+	}
+	return credentials.New(p)
+}
+
+// RetrieveWithCredContext implements credentials.Provider.
+func (p *roleProvider) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	value, err := credentials.Value{}, p.err
+	if err == nil {
+		value, err = p.IAM.RetrieveWithCredContext(cc)
+	}
+	if err == nil && (value.AccessKeyID == "" || value.SecretAccessKey == "") {
+		err = errors.New("the response has no keys")
+	}
+	if err != nil {
+		// The cause is not wrapped, because a missing token file must not look like a missing backup.
+		return credentials.Value{}, fmt.Errorf("get credentials for backup.s3.role %s: %s", p.source, describe(err))
+	}
+	return value, nil
+}
+
+// Retrieve implements credentials.Provider.
+func (p *roleProvider) Retrieve() (credentials.Value, error) { return p.RetrieveWithCredContext(nil) }

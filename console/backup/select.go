@@ -1,0 +1,132 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"domicile/internal/text"
+)
+
+// Latest selects the newest backup in Store.Select.
+const Latest = "latest"
+
+// Index returns the index of the backup with a name, or of the last one before a time; -1 if there is none. The backups are sorted newest
+// first.
+func Index(backups []Backup, wanted string) int {
+	before, notTime := text.Moment(wanted)
+	if strings.Count(wanted, ":") == 1 { // A time without seconds, as in lists, includes the whole minute.
+		before = before.Add(time.Minute - time.Second)
+	}
+	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || notTime == nil && !b.At.After(before) })
+}
+
+// Entry is a backup with its first line.
+type Entry struct {
+	Backup
+	Label Label
+	Kept  bool  // it has a keep file
+	Err   error // why Label is unknown
+}
+
+// Inventory returns the backups of the region with their first lines, the newest first.
+func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
+	c, err := s.quickContents(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.entries(ctx, c, c.backups)
+}
+
+// parallelReads is how many first lines are read at the same time.
+const parallelReads = 8
+
+func (s *Store) entries(ctx context.Context, c contents, backups []Backup) ([]Entry, error) {
+	entries := make([]Entry, len(backups))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelReads)
+	for i, b := range backups {
+		group.Go(func() error {
+			return s.within(ctx, QuickTimeout, func(ctx context.Context) error {
+				l, err := s.label(ctx, b.Name)
+				entries[i] = Entry{Backup: b, Label: l, Kept: c.kept(b), Err: err}
+				return ctx.Err()
+			})
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	return entries, nil
+}
+
+// Doubt reports that a backup which was not selected by its name is of another ledger than an older backup.
+type Doubt struct {
+	Selected, Older Entry
+	// Serious is set if the older backup has more changes, and no operator has started over since. The selected backup is then probably of a
+	// region that was bootstrapped by accident.
+	Serious bool
+}
+
+func (d *Doubt) String() string {
+	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): the region was bootstrapped empty, or restored, in between",
+		d.Selected.Name, d.Selected.Label.Seq, d.Older.Name, d.Older.Label.Seq)
+}
+
+// Select finds a backup by its name, the last one before a time, or the newest for Latest.
+func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Doubt, error) {
+	c, err := s.quickContents(ctx)
+	if err != nil {
+		return Backup{}, nil, err
+	}
+	if len(c.backups) == 0 {
+		return Backup{}, nil, fmt.Errorf("%s has no backups of region %s", s.Place, s.Identity.Region)
+	}
+	i := 0
+	if wanted != Latest {
+		if i = Index(c.backups, wanted); i < 0 {
+			return Backup{}, nil, fmt.Errorf("%s has no backup %q, and none before such a time: give a name, a time like 2030-01-31T12:00:00Z, or %s",
+				s.Place, wanted, Latest)
+		}
+	}
+	if c.backups[i].Name == wanted {
+		return c.backups[i], nil, nil
+	}
+	entries, err := s.entries(ctx, c, c.backups[i:])
+	if err != nil {
+		return Backup{}, nil, err
+	}
+	for j, e := range entries {
+		// An older backup that was just deleted, or is damaged, is no alternative. Any other might be.
+		if e.Err != nil && (j == 0 || !damaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist)) {
+			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
+		}
+	}
+	return entries[0].Backup, s.doubt(entries[0], entries[1:]), nil
+}
+
+// doubt looks for the last backup of another ledger among the older ones.
+func (s *Store) doubt(selected Entry, older []Entry) *Doubt {
+	var first *Doubt
+	newer := selected
+	for _, e := range older {
+		if e.Err != nil || !s.ofCluster(e.Label) {
+			continue
+		}
+		// Ledgers without a founding time differ only in that the seq falls.
+		other := !e.Label.Founded.Equal(selected.Label.Founded) || e.Label.Founded.IsZero() && e.Label.Seq > newer.Label.Seq
+		switch newer = e; {
+		case other && !e.Kept && e.Label.Seq > selected.Label.Seq:
+			return &Doubt{selected, e, true}
+		case other && first == nil:
+			first = &Doubt{selected, e, false}
+		}
+	}
+	return first
+}

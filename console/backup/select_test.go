@@ -1,0 +1,85 @@
+package backup
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
+	for name, test := range map[string]struct {
+		lost, next Lineage
+		seq        uint64 // of the next region
+		startOver  bool
+		want       string
+	}{
+		"the same region":                        {lost: Lineage{Founded: start}, next: Lineage{Founded: start}, seq: 2000},
+		"restored to an older backup":            {lost: Lineage{Founded: start}, next: Lineage{Founded: start}},
+		"an earlier release":                     {seq: 2000},
+		"emptied under an earlier release":       {want: "serious"},
+		"emptied, and grown larger":              {seq: 1002, want: "warning"},
+		"emptied, and restored from its own":     {lost: Lineage{Founded: start}, next: Lineage{start.Add(day), true}, want: "serious"},
+		"started over on purpose":                {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day)}, startOver: true, want: "warning"},
+		"started over, after an earlier release": {next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lost := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+			lost.lineage, lost.seq = test.lost, 1001
+			lost.runHours(t, 3)
+			last := nameOf("eu", lost.now)
+			w := lost.successor()
+			w.lineage, w.seq, w.Retention.Hours = test.next, test.seq, 100
+			if test.startOver {
+				w.startOver(t)
+			}
+			w.runHours(t, 3)
+			newest := nameOf("eu", w.now)
+			for _, wanted := range []string{Latest, w.now.Add(time.Minute).Format(time.RFC3339)} {
+				found, doubt, err := w.Select(t.Context(), wanted)
+				got := ""
+				if doubt != nil {
+					got = map[bool]string{true: "serious", false: "warning"}[doubt.Serious]
+					if text := doubt.String(); !strings.Contains(text, newest) || !strings.Contains(text, last) {
+						t.Errorf("%s: the doubt does not name both backups: %s", wanted, text)
+					}
+				}
+				if err != nil || found.Name != newest || got != test.want {
+					t.Errorf("%s: got %s, %q, %v; want %s, %q", wanted, found.Name, got, err, newest, test.want)
+				}
+			}
+			if found, doubt, err := w.Select(t.Context(), newest); err != nil || doubt != nil || found.Name != newest {
+				t.Errorf("by name: %v, %v, %v", found, doubt, err)
+			}
+		})
+	}
+}
+
+func TestSelect_refuses(t *testing.T) {
+	w, backups := lostRegion(t)
+	for _, wanted := range []string{"", "../" + backups[0], markName, "2001-01-01T00:00:00Z"} {
+		if found, _, err := w.Select(t.Context(), wanted); err == nil {
+			t.Errorf("%q selects %s", wanted, found.Name)
+		}
+	}
+	w.Place = failing(w.Place, "open", backups[0])
+	if found, _, err := w.Select(t.Context(), Latest); err == nil {
+		t.Errorf("selected %s, although an older backup could not be compared", found.Name)
+	}
+	w.Place = Directory{Path: t.TempDir(), AnyDisk: true}
+	if _, _, err := w.Select(t.Context(), Latest); err == nil || !strings.Contains(err.Error(), "no backups") {
+		t.Errorf("an empty location: %v", err)
+	}
+}
+
+func FuzzIndex(f *testing.F) {
+	backups := []Backup{taken(start.Add(time.Hour)), taken(start)}
+	for _, seed := range []string{backups[1].Name, "2026-03-01 00:30", "2026-03-01T01:00:00Z", Latest} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, wanted string) {
+		// If the newer backup is old enough, the older one alone is too.
+		if Index(backups, wanted) == 0 && wanted != backups[0].Name && Index(backups[1:], wanted) != 0 {
+			t.Errorf("%q selects only the newer backup", wanted)
+		}
+	})
+}
