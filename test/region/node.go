@@ -70,7 +70,8 @@ func (n *Node) Dir() string { return n.dir }
 // Log is the node's log file.
 func (n *Node) Log() string { return filepath.Join(n.dir, "log") }
 
-func (n *Node) configFile() string { return filepath.Join(n.dir, "domicile.yaml") }
+// Config is the node's configuration file.
+func (n *Node) Config() string { return filepath.Join(n.dir, "domicile.yaml") }
 
 // Start starts the process.
 func (n *Node) Start() error {
@@ -84,7 +85,7 @@ func (n *Node) Start() error {
 		return err
 	}
 	defer log.Close()
-	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.configFile(), "--with-parent"})
+	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.Config(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for this process, which stops the nodes in order

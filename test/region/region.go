@@ -203,7 +203,7 @@ func (r *Region) writeConfig(n int) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(node.configFile(), raw, 0o600)
+	return os.WriteFile(node.Config(), raw, 0o600)
 }
 
 // Launch starts nodes, and waits until the region is ready with them.

@@ -1,0 +1,168 @@
+package e2e
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/cmd/domicile/node/config"
+	"domicile/console/backup/backuptest"
+	"domicile/test/region"
+)
+
+// bucketRegion is a region that backs up to a bucket.
+type bucketRegion struct {
+	*region.Region
+	t      *testing.T
+	bucket *backuptest.Server
+}
+
+func startBucketRegion(t *testing.T, change func(n int, c *config.Config)) bucketRegion {
+	bucket := backuptest.New(t, backuptest.Options{ObjectLock: true})
+	secret := filepath.Join(t.TempDir(), "secret")
+	if _, err := region.Secret(secret); err != nil {
+		t.Fatal(err)
+	}
+	r := bucketRegion{t: t, bucket: bucket}
+	r.Region = startRegion(t, func(o *region.Options) {
+		o.Configure = func(n int, c *config.Config) {
+			c.Backup = config.Backup{To: "s3://backups/us", S3: config.S3{Endpoint: bucket.URL, AccessKey: backuptest.AccessKey, SecretKeyFile: secret}}
+			change(n, c)
+		}
+	})
+	return r
+}
+
+func (r bucketRegion) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r bucketRegion) fails(err error, want string) {
+	r.t.Helper()
+	if err == nil || !strings.Contains(err.Error(), want) {
+		r.t.Fatalf("got %v, want %q", err, want)
+	}
+}
+
+// backups returns the keys of the backups, the oldest first.
+func (r bucketRegion) backups() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool { return path.Ext(key) != ".backup" })
+}
+
+func (r bucketRegion) wantUnharmed(before map[string][]byte) {
+	r.t.Helper()
+	after := r.bucket.Objects()
+	for key, content := range before {
+		if !bytes.Equal(after[key], content) {
+			r.t.Errorf("%s was deleted or changed", key)
+		}
+	}
+}
+
+// awaitMetric waits until the leader has a sample.
+func (r bucketRegion) awaitMetric(sample string) {
+	r.t.Helper()
+	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
+	eventually(r.t, sample, func() bool {
+		leader, err := r.Leader(r.t.Context())
+		return err == nil && pattern.MatchString(fetch(r.t.Context(), r.t, r.Region, leader.Ops+"/metrics"))
+	})
+}
+
+// restart makes a new leader, which looks at the bucket at once. The last node gets a new disk.
+func (r bucketRegion) restart() {
+	r.t.Helper()
+	r.must(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].Data())))
+	r.must(r.Launch(r.t.Context(), r.Nodes...))
+}
+
+const proven = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
+
+// The last node has the wrong key, so it cannot see the backups and would bootstrap.
+func TestDisaster_restoreFromABucketByTheManual(t *testing.T) {
+	t.Parallel()
+	r := startBucketRegion(t, func(n int, c *config.Config) {
+		if n == 2 {
+			c.Backup.S3.AccessKey = "wrong"
+		}
+	})
+	w := newWorld(t, r.Region)
+	ada := w.provision(t, r.Nodes[2], person("ada", "Ada"))
+	r.must(operate(t, r.Region, r.Nodes[1], "backup", "now"))
+	r.fails(operate(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z", "--dry-run"), "rejects the credentials")
+
+	r.must(r.LoseAllDisks())
+	r.must(r.AwaitUnready(t.Context(), "domicile backup start-over"))
+	before, backups := r.bucket.Objects(), r.backups()
+	newest := backups[len(backups)-1]
+	for _, node := range r.Nodes {
+		eventually(t, "the log names the backup to restore", func() bool {
+			log, err := os.ReadFile(node.Log())
+			return err == nil && strings.Contains(string(log), "domicile restore --config FILE --from "+path.Base(newest))
+		})
+	}
+	file := filepath.Join(t.TempDir(), "us.backup")
+	r.must(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].Config(), "--out", file))
+	if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, before[newest]) {
+		t.Errorf("the file differs from %s: %v", newest, err)
+	}
+
+	r.must(r.RestoreByManual(t.Context(), "../../docs/backup.md"))
+	for _, node := range r.Nodes {
+		if status, _ := w.scim(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
+			t.Errorf("%s responds %d about a user from before", node.Name, status)
+		}
+	}
+	r.must(operate(t, r.Region, r.Nodes[1], "backup", "now"))
+	r.wantUnharmed(before)
+}
+
+func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
+	t.Parallel()
+	r := startBucketRegion(t, func(int, *config.Config) {})
+	r.awaitMetric(proven)
+	const old = "us-20200101T000000Z.backup" // Any retention would delete it.
+	r.bucket.Denied.Store(true)
+	r.bucket.Rename(r.backups()[0], "us/"+old)
+	before := r.bucket.Objects()
+
+	r.must(r.LoseAllDisks())
+	r.must(r.AwaitReady(t.Context()))
+	r.awaitMetric(`domicile_backup_blocked\{reason="unchecked"\S* 1`)
+	r.bucket.Denied.Store(false)
+	r.restart()
+	r.awaitMetric(`domicile_backup_blocked\{reason="earlier_backups"\S* 1`)
+	for _, node := range r.Nodes {
+		r.fails(operate(t, r.Region, node, "backup", "now"), old)
+		eventually(t, "every node shows the leader's warning", func() bool {
+			_, last, err := region.Call(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last", r.Operator, "", nil)
+			return err == nil && strings.Contains(string(last), `"code":"earlier_backups"`)
+		})
+	}
+	if after := r.bucket.Objects(); !maps.EqualFunc(before, after, bytes.Equal) {
+		t.Fatalf("the empty region changed the bucket: %q", slices.Sorted(maps.Keys(after)))
+	}
+
+	r.must(r.LoseAllDisks())
+	r.must(r.AwaitUnready(t.Context(), old))
+	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].Config()}
+	r.fails(region.Run(t.Context(), binary, startOver...), "--yes")
+	r.must(region.Run(t.Context(), binary, append(startOver, "--yes")...))
+	r.must(r.AwaitReady(t.Context()))
+	r.awaitMetric(proven)
+
+	r.must(r.LoseAllDisks())
+	r.must(r.AwaitUnready(t.Context(), path.Base(r.backups()[1])))
+	r.wantUnharmed(before)
+}

@@ -1,0 +1,74 @@
+package region
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"domicile/internal/pause"
+)
+
+// LoseAllDisks kills the nodes, deletes their data, and starts them again, as a supervisor would.
+func (r *Region) LoseAllDisks() error {
+	for _, node := range r.Nodes {
+		if err := errors.Join(node.Kill(), os.RemoveAll(node.Data())); err != nil {
+			return err
+		}
+	}
+	for _, node := range r.Nodes {
+		if err := node.Start(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AwaitUnready waits until the /readyz of every node fails with a text. A node that becomes ready is an error.
+func (r *Region) AwaitUnready(ctx context.Context, text string) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for _, node := range r.Nodes {
+		for {
+			_, body, _ := node.get(ctx, node.Ops+"/readyz")
+			if strings.HasPrefix(string(body), "[-]") && strings.Contains(string(body), text) {
+				break
+			}
+			if strings.HasPrefix(string(body), "[+]") || pause.For(ctx, 20*time.Millisecond) != nil {
+				return fmt.Errorf("%s responds %q, want %q; log:\n%s", node.Name, body, text, node.logTail())
+			}
+		}
+	}
+	return nil
+}
+
+// RestoreByManual follows the manual's section "Restore a backup" for nodes that wait after LoseAllDisks. It runs the commands that the
+// page has there, on the first node and without a terminal.
+func (r *Region) RestoreByManual(ctx context.Context, page string) error {
+	text, err := os.ReadFile(page)
+	if err != nil {
+		return err
+	}
+	_, section, _ := strings.Cut(string(text), "\n## Restore a backup\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	if err := r.AwaitUnready(ctx, "domicile restore"); err != nil {
+		return err
+	}
+	node := r.Nodes[0]
+	if err := node.Stop(); err != nil {
+		return err
+	}
+	for line := range strings.Lines(section) {
+		if args, ok := strings.CutPrefix(strings.TrimSpace(line), "domicile "); ok {
+			if err := Run(ctx, r.Binary, strings.Fields(strings.ReplaceAll(args, "/etc/domicile/domicile.yaml", node.Config()))...); err != nil {
+				return err
+			}
+		}
+	}
+	if err := r.Launch(ctx, node); err != nil {
+		return err
+	}
+	return Run(ctx, r.Binary, "quiet", "end", "--yes", "--url", node.URL, "--token-file", r.OperatorTokenFile())
+}
