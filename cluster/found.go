@@ -147,6 +147,8 @@ func (m *membership) noteJoined() {
 // form makes this node a member, by founding or by joining, and returns then. A node that was removed from the cluster
 // stays aside: only an emptied data directory may join again.
 func (m *membership) form(ctx context.Context) {
+	// Another founder can make this node a member at any time, and a member must never advise a restore.
+	defer m.config.BootstrapCheck.report(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.removed() {
 		entry, member := m.entry()
