@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -33,7 +34,7 @@ func LineageOf(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 		return Lineage{}, err
 	}
 	if view.Level() == command.FirstLevel {
-		return Lineage{}, errors.New("backups wait until the ledger has left level 1, for which all nodes must be running")
+		return Lineage{}, directory.Unavailable(time.Second, nil, "backups wait until the ledger has left level 1, for which all nodes must be running")
 	}
 	var l Lineage
 	if view.Founded() != 0 {

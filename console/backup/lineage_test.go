@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 )
@@ -256,8 +257,8 @@ func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
 func TestLineageOf(t *testing.T) {
 	home := state.Identity{Region: "eu", Cluster: "c1"}
 	ledger := fsmtest.New(t, home, command.FirstLevel)
-	if _, err := LineageOf(t.Context(), ledger); err == nil {
-		t.Error("a ledger at level 1 passes for an upgraded one")
+	if _, err := LineageOf(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
+		t.Errorf("a ledger at level 1: %v", err)
 	}
 	if l, err := LineageOf(t.Context(), fsmtest.New(t, home, command.EighthLevel)); err != nil || l != (Lineage{}) {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
