@@ -193,12 +193,12 @@ func (m *membership) formOnce(ctx context.Context, member bool) error {
 		if m.config.BootstrapExpect > 0 {
 			return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", failed)
 		}
-		return errors.Join(m.found(met), failed)
+		return errors.Join(m.found(ctx, met), failed)
 	}
 	if check.report(objected, m.logger); objected != nil {
 		return objected
 	}
-	return m.found(met)
+	return m.found(ctx, met)
 }
 
 // meetAll asks everybody at once whose address this node knows, and returns what others than itself said, by address. objected is the
@@ -267,7 +267,7 @@ func (m *membership) meet(ctx context.Context, host string) (introduction, error
 // found bootstraps raft once every seed has answered, and so every founder, and none holds data: no set of emptied nodes
 // founds a second cluster beside one that is down, or that was restored from a backup. Every founder writes the same
 // configuration, so it does not matter who is first.
-func (m *membership) found(met map[string]introduction) error {
+func (m *membership) found(ctx context.Context, met map[string]introduction) error {
 	founders := m.founders()
 	if !slices.Contains(founders, m.self.Host) {
 		return errors.New("waiting for a cluster to join")
@@ -296,7 +296,7 @@ func (m *membership) found(met map[string]introduction) error {
 			return fmt.Errorf("%s is already a member of a cluster", i.self.Host)
 		}
 	}
-	err := m.raft.BootstrapCluster(configuration).Error()
+	err := await(ctx, m.raft.BootstrapCluster(configuration))
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return fmt.Errorf("found the cluster: %w", err)
 	}

@@ -3,9 +3,11 @@ package httpapi_test
 import (
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"domicile/fsm/directory"
 	"domicile/httpapi/pages"
 )
 
@@ -100,6 +102,25 @@ func TestConsole_regionForms(t *testing.T) {
 	} {
 		if got := o.send(c.path, operator, c.fields...); got.status != c.status || !strings.Contains(got.body, c.tells) {
 			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.status, c.status, c.tells, got.body)
+		}
+	}
+}
+
+func TestConsole_regionMarksNodesThatDiffer(t *testing.T) {
+	o := newOffice(t)
+	operator := o.operator()
+	for divergence, want := range map[directory.Divergence][]string{
+		directory.DivergenceNone:       nil,
+		directory.DivergenceExcluded:   {">excluded<", "move its data directory aside"},
+		directory.DivergenceDisputed:   {">data differs<", "domicile member keep", "Writes are stopped"},
+		directory.DivergenceMismatched: {">data differs<", "domicile member keep"},
+	} {
+		o.crew.Diverge("us-2", divergence)
+		page := o.do(ask{method: "GET", path: "/region", visit: operator}).body
+		for _, text := range []string{">excluded<", "move its data directory aside", ">data differs<", "domicile member keep", "Writes are stopped"} {
+			if strings.Contains(page, text) != slices.Contains(want, text) {
+				t.Errorf("with divergence %q, the page is wrong about %q", divergence, text)
+			}
 		}
 	}
 }

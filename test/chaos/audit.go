@@ -1,10 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"sync"
 	"time"
 
@@ -39,7 +42,7 @@ func (s *side) audit(ctx context.Context) {
 			}
 		}
 	}
-	if err := s.compareDigests(ctx); err != nil {
+	if err := errors.Join(s.compareDigests(ctx), s.findAlarms()); err != nil {
 		s.score.fault("%v", err)
 	}
 	for _, b := range s.books {
@@ -143,6 +146,25 @@ func (i *inventory) compare(b *book) []string {
 		fault("%d users were listed, totalResults is %d", i.listed, i.total)
 	}
 	return faults
+}
+
+// alarms are in the log lines of a node that believes that its data differs, however briefly.
+var alarms = []string{"nodes hold different data", "this node is excluded", "data differs from its leader"}
+
+// findAlarms returns an error if a node has ever raised such an alarm. No fault of this run makes nodes differ.
+func (s *side) findAlarms() error {
+	for _, p := range s.places {
+		log, err := os.ReadFile(p.node.Log())
+		if err != nil {
+			return err
+		}
+		for _, alarm := range alarms {
+			if bytes.Contains(log, []byte(alarm)) {
+				return fmt.Errorf("ALARM: %s has logged %q", p.node.Name, alarm)
+			}
+		}
+	}
+	return nil
 }
 
 // digestTimeout is how long nodes that nobody writes to may take to have the same seq.

@@ -10,7 +10,7 @@
 // What is judged, always and for every client:
 //   - a write that was acknowledged is there exactly once, and what a writer deleted stays away (audit.go);
 //   - no read shows less than a write acknowledged, or another read finished, before it began, on any node (register.go);
-//   - all nodes have the same digest at the same seq, and derive the same teams from the groups;
+//   - all nodes have the same digest at the same seq, and derive the same teams from the groups, and never believe that their data differs;
 //   - a node that was not struck answers every request: 503 with Retry-After only when the bounded wait of 5 s is over, and
 //     never anything unexpected. A struck node may refuse with 503 or be gone, as the strike says, and never answers wrongly;
 //   - an application that follows the change feed from node to node, crashes and hangs misses no event, gets none twice or out of order, and

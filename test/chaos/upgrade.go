@@ -101,7 +101,7 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 		return err
 	}
 	defer people.close()
-	r, err := region.Start(ctx, region.Options{Binary: old, Dir: filepath.Join(dir, "region"), Configure: people.configure})
+	r, err := region.Start(ctx, region.Options{Binary: old, Dir: filepath.Join(dir, "region"), Configure: people.configure, Launcher: withCPUs})
 	if err != nil {
 		return err
 	}
@@ -157,6 +157,11 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	return nil
 }
 
+// withCPUs gives each node another number of CPUs, which must not change its digest.
+func withCPUs(node int) []string {
+	return []string{"env", fmt.Sprint("GOMAXPROCS=", []int{1, 2, 8}[node])}
+}
+
 // upgradeSteps are what an upgrade shows, in order. The leader comes last.
 func upgradeSteps(clients *side, people *people, leader *place, old, present string, level uint64) []step {
 	r, followers := clients.region, clients.others(leader)
@@ -190,6 +195,7 @@ func upgradeSteps(clients *side, people *people, leader *place, old, present str
 		{"what its level can do is done", func(ctx context.Context) error {
 			return errors.Join(endQuiet(ctx, r, r.Nodes[0], http.StatusNoContent), people.enter(ctx))
 		}, always},
+		{"the nodes compare their full state, and find it equal", r.AwaitComparison, always},
 		{"every acknowledged write is on every node, once, and the nodes agree", audit, always},
 		{"a restart of all nodes keeps it so", func(ctx context.Context) error {
 			err := killAll(ctx, &trial{side: clients})

@@ -52,6 +52,9 @@ type Status struct {
 	Seq    uint64 `json:"seq"`
 	Level  uint64 `json:"level"`
 
+	Divergence string    `json:"divergence"`
+	Compared   time.Time `json:"compared"`
+
 	Members []struct {
 		Node  string `json:"node"`
 		Voter bool   `json:"voter"`

@@ -252,6 +252,20 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	}
 }
 
+// AwaitComparison waits until every node has found its full state equal to that of all others.
+func (r *Region) AwaitComparison(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for _, node := range r.Nodes {
+		for status, err := node.Status(ctx); err != nil || status.Compared.IsZero(); status, err = node.Status(ctx) {
+			if pause.For(ctx, 100*time.Millisecond) != nil {
+				return errors.Join(fmt.Errorf("%s has not found all nodes equal; its divergence is %q", node.Name, status.Divergence), err)
+			}
+		}
+	}
+	return nil
+}
+
 // Leader returns the node that leads, waiting for one.
 func (r *Region) Leader(ctx context.Context) (*Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
