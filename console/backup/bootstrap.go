@@ -26,6 +26,14 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if backups := c.unkept(); len(backups) > 0 {
+			candidate.Store(&EarlierError{g.Store.Place.String(), backups[0]})
+		}
+		// Reading all labels of another cluster's location could take longer than the timeout.
+		if m, err := readMark(ctx, g.Store.Place); err == nil && m != (mark{g.Store.Identity.Region, g.Store.Identity.Cluster}) {
+			candidate.Store(nil)
+			return nil
+		}
 		for _, b := range c.unkept() {
 			candidate.Store(&EarlierError{g.Store.Place.String(), b})
 			if l, err := g.Store.label(ctx, b.Name); err != nil || g.Store.ofCluster(l) {

@@ -22,7 +22,7 @@ func (s *Store) contents(ctx context.Context) (contents, error) {
 	return contents{names, backupsIn(names, s.Identity.Region)}, nil
 }
 
-// keepName returns the name of a backup's keep file. It must not contain ".backup.", which marks an unfinished backup.
+// keepName returns the name of a backup's keep file. It must not contain ".backup.": earlier releases delete such files as unfinished.
 func keepName(b Backup) string { return strings.TrimSuffix(b.Name, extension) + ".keep" }
 
 // kept reports whether a backup has a keep file.

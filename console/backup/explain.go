@@ -13,6 +13,9 @@ import (
 
 const invalidCredentials = "the service rejects the credentials: check the keys, or the role, in backup.s3"
 
+// errArchived marks an object that a lifecycle rule has moved to a storage class that cannot be read.
+var errArchived = errors.New("the backup is in an archive storage class: restore it in the bucket first")
+
 // causes explains the error codes of S3 that a configuration can cause.
 var causes = map[string]string{
 	minio.NoSuchBucket:             "the bucket does not exist: check backup.to and backup.s3.endpoint",
@@ -31,6 +34,8 @@ func explain(err error) error {
 	switch code := minio.ToErrorResponse(err).Code; {
 	case code == minio.NoSuchKey:
 		return fmt.Errorf("%w: %w", fs.ErrNotExist, err)
+	case code == "InvalidObjectState":
+		return fmt.Errorf("%w (%s: %w)", errArchived, code, err)
 	case causes[code] != "":
 		return fmt.Errorf("%s (%s: %w)", causes[code], code, err)
 	case code != "":

@@ -140,15 +140,29 @@ func (k *Keeper) prune(ctx context.Context, lineage Lineage) error {
 	if err != nil {
 		return err
 	}
+	// Backups of other ledgers must not take the place of this one's daily and weekly backups.
+	var own []Backup
+	unread := make(map[Backup]error)
+	for _, b := range c.unkept() {
+		switch l, err := k.label(ctx, b.Name); {
+		case errors.Is(err, errArchived):
+			// It will never be readable, and erased people must not stay in it forever.
+			if !b.At.Before(lineage.Founded.Truncate(time.Second)) {
+				own = append(own, b)
+			}
+		case b.At.Unix() == k.proven.Load(), damaged(err), err == nil && k.ofLedger(l, lineage):
+			own = append(own, b)
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			own, unread[b] = append(own, b), err
+		}
+	}
 	var errs []error
 	names := abandoned(c.names, k.Identity.Region, k.Now())
-	for _, b := range k.Retention.expired(c.unkept(), k.Now()) {
-		switch l, err := k.label(ctx, b.Name); {
-		case b.At.Unix() == k.proven.Load(), errors.Is(err, fs.ErrNotExist):
-		case damaged(err), err == nil && k.ofLedger(l, lineage):
-			names = append(names, b.Name)
-		case err != nil:
+	for _, b := range k.Retention.expired(own, k.Now()) {
+		if err := unread[b]; err != nil {
 			errs = append(errs, err)
+		} else if b.At.Unix() != k.proven.Load() {
+			names = append(names, b.Name)
 		}
 	}
 	for _, name := range names {

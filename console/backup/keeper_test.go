@@ -46,7 +46,9 @@ func newWorld(place Place) *world {
 				}
 				return l, nil
 			},
-			Lineage: func(context.Context) (Lineage, error) { return w.lineage, nil },
+			Lineage: func(context.Context) (Lineage, error) {
+				return Lineage{w.lineage.Founded, w.lineage.Restored, w.seq}, nil
+			},
 		},
 		Every: time.Hour, Retention: Retention{Hours: 2},
 		Take: func(_ context.Context, out io.WriteCloser) error {

@@ -25,18 +25,19 @@ type Label struct {
 type Lineage struct {
 	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
 	Restored bool      // an operator restored the ledger, and confirmed that it is the real one
+	Seq      uint64    // of a confirmed view, so no existing backup of this ledger has a higher one, unless it was restored
 }
 
 // LineageOf returns the lineage of the ledger as a node has it.
 func LineageOf(ctx context.Context, viewer state.Viewer) (Lineage, error) {
-	view, err := viewer.View(ctx, state.Local())
+	view, err := viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return Lineage{}, err
 	}
 	if view.Level() == command.FirstLevel {
 		return Lineage{}, directory.Unavailable(time.Second, nil, "backups wait until the ledger has left level 1, for which all nodes must be running")
 	}
-	var l Lineage
+	l := Lineage{Seq: view.Seq()}
 	if view.Founded() != 0 {
 		l.Founded = view.Founded().UTC()
 	}
@@ -57,7 +58,7 @@ type EarlierError struct {
 
 func (e *EarlierError) Error() string {
 	return fmt.Sprintf("%s has backups of an earlier region with this cluster id, the newest is %s. "+
-		"If no node has that region's data left, stop a node and run: domicile restore --config FILE --from %[2]s (see docs/backup.md). "+
+		"If no node has that region's data left, stop a node and run: domicile restore --config FILE --from latest (see docs/backup.md). "+
 		"To go on without its data, and keep its backups: domicile backup start-over --config FILE", e.Place, e.Newest.Name)
 }
 
@@ -83,7 +84,13 @@ func (s *Store) ofCluster(l Label) bool {
 }
 
 func (s *Store) ofLedger(l Label, lineage Lineage) bool {
-	return s.ofCluster(l) && l.Founded.Equal(lineage.Founded)
+	return s.ofCluster(l) && l.Founded.Equal(lineage.Founded) && !lineage.precedes(l)
+}
+
+// precedes reports whether a backup has more changes than a ledger without a founding time. Only that shows that such a ledger was
+// bootstrapped empty, by an earlier release.
+func (l Lineage) precedes(backup Label) bool {
+	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
 // admit returns an error unless the ledger may write to the location. The error is an *EarlierError if the location has a backup of
@@ -97,19 +104,20 @@ func (s *Store) admit(ctx context.Context) (contents, Lineage, error) {
 		return c, Lineage{}, err
 	}
 	lineage, err := s.Lineage(ctx)
-	if err != nil || lineage.Restored || lineage.Founded.IsZero() || len(c.unkept()) == 0 {
+	if err != nil || lineage.Restored || len(c.unkept()) == 0 {
 		return c, lineage, err
 	}
+	upgraded := lineage.Founded.IsZero() // Such a ledger is stopped only by proof that it is empty.
 	var earlier, unread error
 	for _, b := range c.backups {
 		l, err := s.label(ctx, b.Name)
 		switch {
-		case damaged(err), err != nil && c.kept(b):
+		case damaged(err), err != nil && (upgraded || c.kept(b)):
 		case err != nil:
 			unread = err // It may be of either ledger.
 		case s.ofLedger(l, lineage):
 			return c, lineage, nil
-		case earlier == nil && s.ofCluster(l) && !c.kept(b):
+		case earlier == nil && s.ofCluster(l) && !c.kept(b) && (!upgraded || lineage.precedes(l)):
 			earlier = &EarlierError{s.Place.String(), b}
 		}
 	}

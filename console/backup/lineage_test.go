@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/minio/minio-go/v7"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/fsm/command"
@@ -205,6 +206,100 @@ func TestKeeper_restoredAndUpgradedRegionsAreExempt(t *testing.T) {
 	}
 }
 
+// The region was bootstrapped empty while a node ran an earlier release, so neither ledger has a founding time.
+func TestKeeper_ledgerBehindTheBackupsDeletesNone(t *testing.T) {
+	lost := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	lost.lineage, lost.seq = Lineage{}, 1000
+	lost.runHours(t, 3)
+	backups := lost.files(t)
+	empty := lost.successor()
+	empty.lineage = Lineage{}
+	wantEarlier(t, empty.Run(t.Context()), backups[2])
+
+	// The earlier release has already taken a backup of the empty region.
+	lineage := empty.Store.Lineage
+	empty.Store.Lineage = nil
+	if _, err := empty.Add(t.Context(), empty.now, empty.Take); err != nil {
+		t.Fatal(err)
+	}
+	empty.Store.Lineage = lineage
+	empty.runHours(t, 5)
+	empty.wantFiles(t, backups)
+}
+
+func TestKeeper_deletesExpiredBackupsThatAreArchived(t *testing.T) {
+	w, backups := lostRegion(t)
+	w.Place = faulty{w.Place, func(op, name string) error {
+		if op == "open" && name == backups[0] {
+			return explain(minio.ErrorResponse{Code: "InvalidObjectState"})
+		}
+		return nil
+	}}
+	if found, _, err := w.Select(t.Context(), Latest); err != nil || found.Name != backups[2] {
+		t.Errorf("latest is %s, %v", found.Name, err)
+	}
+	w.runHours(t, 1)
+	if slices.Contains(w.files(t), backups[0]) {
+		t.Error("the archived backup is kept")
+	}
+}
+
+func TestKeeper_otherLedgersTakeNoRetentionSlot(t *testing.T) {
+	own, backups := lostRegion(t)
+	other := own.nextLeader()
+	other.lineage = Lineage{Founded: start.Add(time.Minute), Restored: true}
+	other.runHours(t, 1)
+	own.now, own.Retention = own.now.Add(day), Retention{Hours: 1, Days: 7}
+	own.runHours(t, 1)
+	own.wantFiles(t, backups[2:])
+}
+
+func TestKeeper_keepsFilesOfOperators(t *testing.T) {
+	w, backups := lostRegion(t)
+	files := []string{backups[0] + ".bak", backups[0] + ".sha256", backups[0] + ".keep"}
+	for _, name := range files {
+		if err := writeFile(t.Context(), w.Place, name, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.runHours(t, 5)
+	w.wantFiles(t, files)
+}
+
+func TestStore_repeatedBackupsAreNotDatedInTheFuture(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+		for range 5 {
+			if made, err := w.Add(t.Context(), time.Now(), w.Take); err != nil || made.At.After(time.Now()) {
+				t.Fatalf("made %v at %s: %v", made, time.Now(), err)
+			}
+		}
+	})
+}
+
+func TestStore_keepsABackupThatWasReplacedWhileItWasRead(t *testing.T) {
+	w, failed := newWorld(nil), false
+	w.Place = faulty{Directory{Path: t.TempDir(), AnyDisk: true}, func(op, name string) error {
+		if op == "open" && name != markName && !failed {
+			failed = true
+			return errors.New("the object has changed")
+		}
+		return nil
+	}}
+	if _, err := w.Add(t.Context(), w.now, w.Take); err != nil || !failed || len(w.files(t)) != 1 {
+		t.Errorf("Add: %v; files: %q", err, w.files(t))
+	}
+}
+
+func TestBootstrapGuard_ignoresALocationOfAnotherCluster(t *testing.T) {
+	lost, backups := lostRegion(t)
+	other := lost.successor()
+	other.Identity.Cluster, other.Place = "c2", failing(lost.Place, "open", backups[2])
+	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestBootstrapGuard(t *testing.T) {
 	lost, backups := lostRegion(t)
 	w := lost.successor()
@@ -260,7 +355,7 @@ func TestLineageOf(t *testing.T) {
 	if _, err := LineageOf(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("a ledger at level 1: %v", err)
 	}
-	if l, err := LineageOf(t.Context(), fsmtest.New(t, home, command.EighthLevel)); err != nil || l != (Lineage{}) {
+	if l, err := LineageOf(t.Context(), fsmtest.New(t, home, command.EighthLevel)); err != nil || !l.Founded.IsZero() || l.Restored || l.Seq == 0 {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
 	}
 	ledger.Must("", &command.RaiseLevel{Level: command.MaxLevel})
@@ -277,7 +372,7 @@ func TestLineageOf(t *testing.T) {
 		t.Fatal(err)
 	}
 	ledger.Must("", &command.EndQuiet{})
-	if l, err := LineageOf(t.Context(), ledger); err != nil || l != (Lineage{view.Founded().UTC(), true}) {
+	if l, err := LineageOf(t.Context(), ledger); err != nil || !l.Founded.Equal(view.Founded().UTC()) || !l.Restored {
 		t.Errorf("a restored ledger: %+v, %v", l, err)
 	}
 }

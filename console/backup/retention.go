@@ -38,7 +38,8 @@ func backupsIn(names []string, region string) (files []Backup) {
 // abandoned returns the files of backups that a node began long ago and never finished, because it was killed.
 func abandoned(names []string, region string, now time.Time) (files []string) {
 	for _, name := range names {
-		begun, _, partial := strings.Cut(name, extension+".")
+		begun, _, _ := strings.Cut(name, extension+".")
+		partial := begun != name && strings.HasSuffix(name, ".partial")
 		if of := backupsIn([]string{begun + extension}, region); partial && len(of) > 0 && now.Sub(of[0].At) > 2*runTimeout {
 			files = append(files, name)
 		}

@@ -66,10 +66,11 @@ func (s *Store) entries(ctx context.Context, c contents, backups []Backup) ([]En
 	return entries, nil
 }
 
-// Doubt reports that a backup which was not selected by its name is of another ledger than an older backup.
+// Doubt reports that the selected backup is of another ledger than an older backup.
 type Doubt struct {
 	Selected, Older Entry
-	// Serious is set if the older backup has more changes, and no operator has started over since. The selected backup is then probably of a
+	// Serious is set if the older backup has more changes, no operator has started over since, and the selection was not by name.
+	// The selected backup is then probably of a
 	// region that was bootstrapped by accident.
 	Serious bool
 }
@@ -95,16 +96,23 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Doubt, erro
 				s.Place, wanted, Latest)
 		}
 	}
-	if c.backups[i].Name == wanted {
-		return c.backups[i], nil, nil
-	}
 	entries, err := s.entries(ctx, c, c.backups[i:])
+	if c.backups[i].Name == wanted { // The operator has chosen, so nothing but a warning stands in the way.
+		if err != nil || entries[0].Err != nil {
+			return c.backups[i], nil, nil
+		}
+		doubt := s.doubt(entries[0], entries[1:])
+		if doubt != nil {
+			doubt.Serious = false
+		}
+		return c.backups[i], doubt, nil
+	}
 	if err != nil {
 		return Backup{}, nil, err
 	}
 	for j, e := range entries {
-		// An older backup that was just deleted, or is damaged, is no alternative. Any other might be.
-		if e.Err != nil && (j == 0 || !damaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist)) {
+		// An older backup that was just deleted, or is damaged or archived, is no alternative. Any other might be.
+		if e.Err != nil && (j == 0 || !damaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
 		}
 	}

@@ -18,7 +18,7 @@ func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
 		"an earlier release":                     {seq: 2000},
 		"emptied under an earlier release":       {want: "serious"},
 		"emptied, and grown larger":              {seq: 1002, want: "warning"},
-		"emptied, and restored from its own":     {lost: Lineage{Founded: start}, next: Lineage{start.Add(day), true}, want: "serious"},
+		"emptied, and restored from its own":     {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day), Restored: true}, want: "serious"},
 		"started over on purpose":                {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day)}, startOver: true, want: "warning"},
 		"started over, after an earlier release": {next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning"},
 	} {
@@ -31,6 +31,9 @@ func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
 			w.lineage, w.seq, w.Retention.Hours = test.next, test.seq, 100
 			if test.startOver {
 				w.startOver(t)
+			}
+			if test.next == (Lineage{}) {
+				w.Store.Lineage = nil // An earlier release checks nothing.
 			}
 			w.runHours(t, 3)
 			newest := nameOf("eu", w.now)
@@ -47,7 +50,8 @@ func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
 					t.Errorf("%s: got %s, %q, %v; want %s, %q", wanted, found.Name, got, err, newest, test.want)
 				}
 			}
-			if found, doubt, err := w.Select(t.Context(), newest); err != nil || doubt != nil || found.Name != newest {
+			if found, doubt, err := w.Select(t.Context(), newest); err != nil || found.Name != newest ||
+				(doubt != nil) != (test.want != "") || doubt != nil && doubt.Serious {
 				t.Errorf("by name: %v, %v, %v", found, doubt, err)
 			}
 		})

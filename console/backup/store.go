@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
 
@@ -107,6 +108,10 @@ func (s *Store) add(ctx context.Context, now time.Time, take Take) (Backup, erro
 	}
 	now = now.UTC().Truncate(time.Second)
 	for has(c.backups, now) || c.kept(Backup{Name: nameOf(s.Identity.Region, now)}) { // The name is taken.
+		// Waiting keeps repeated requests from dating backups in the future.
+		if err := pause.For(ctx, time.Second); err != nil {
+			return Backup{}, err
+		}
 		now = now.Add(time.Second)
 	}
 	made := Backup{nameOf(s.Identity.Region, now), now}
@@ -137,7 +142,8 @@ func (p proving) Close() error {
 	if err := p.File.Close(); err != nil {
 		return err
 	}
-	if err := p.prove(); err != nil {
+	// Another node may have replaced the file with its backup of the same second while it was read. That one must not be deleted.
+	if err := p.prove(); err != nil && p.prove() != nil {
 		return errors.Join(err, p.drop())
 	}
 	return nil

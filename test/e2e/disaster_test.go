@@ -109,7 +109,8 @@ func TestDisaster_restoreFromABucketByTheManual(t *testing.T) {
 	for _, node := range r.Nodes {
 		eventually(t, "the log names the backup to restore", func() bool {
 			log, err := os.ReadFile(node.Log())
-			return err == nil && strings.Contains(string(log), "domicile restore --config FILE --from "+path.Base(newest))
+			return err == nil && strings.Contains(string(log), "the newest is "+path.Base(newest)) &&
+				strings.Contains(string(log), "domicile restore --config FILE --from latest")
 		})
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
