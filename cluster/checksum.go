@@ -52,8 +52,8 @@ func (n *Node) verify(ctx context.Context, leader agreement.Checkpoint) error {
 		sum, ok = d.history.At(leader.Index)
 	}
 	// A node that has just installed a later snapshot cannot compare. The next confirmation will.
-	if ok {
-		d.differsFromLeader.Store(sum != leader.Sum)
+	if differs := sum != leader.Sum; ok && d.differsFromLeader.Swap(differs) != differs && differs {
+		n.logger.Error(errDiffers.Error(), "entry", leader.Index)
 	}
 	if d.differsFromLeader.Load() {
 		d.suspect()

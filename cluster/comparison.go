@@ -21,7 +21,7 @@ import (
 
 const (
 	comparisonInterval = 24 * time.Hour
-	// comparisonRetry is the interval after a comparison in which a member had no digest, or a different one.
+	// comparisonRetry is the interval after a comparison in which a member had a different digest.
 	comparisonRetry = 10 * time.Minute
 	// comparisonCheck is how often the leader checks whether a comparison is due.
 	comparisonCheck = 10 * time.Second
@@ -48,14 +48,21 @@ type comparisonRequest struct {
 type comparison struct {
 	began  time.Time
 	result agreement.Checkpoint // zero while the digest is computed
-	equal  time.Time            // when all members last had the same digest, in this comparison or an earlier one
+	took   time.Duration        // to compute the digest
+	// lacking is set while a member has no digest, for example because it was restarted.
+	lacking bool
+	equal   time.Time // when all members in service last had the same digest, in this comparison or an earlier one
 }
 
 func (c comparison) due(now time.Time) bool {
-	if c.equal.Before(c.began) {
-		return now.Sub(c.began) >= comparisonRetry
+	switch elapsed := now.Sub(c.began); {
+	case !c.equal.Before(c.began):
+		return elapsed >= comparisonInterval
+	case c.lacking:
+		return elapsed >= comparisonCheck/2+5*c.took // A slower member may still be computing it.
+	default:
+		return elapsed >= comparisonRetry
 	}
-	return now.Sub(c.began) >= comparisonInterval
 }
 
 func (c *comparisons) status() comparison {
@@ -85,7 +92,8 @@ func (c *comparisons) request(marker *raft.Log, view *state.View) {
 // scheduleComparisons appends a marker whenever this node leads and a comparison is due.
 func (n *Node) scheduleComparisons(ctx context.Context) {
 	for pause.For(ctx, comparisonCheck) == nil {
-		if term, _ := n.leadership.term(); term == 0 || !n.hasChecksum() || !n.comparisons.status().due(time.Now()) {
+		if term, _ := n.leadership.term(); term == 0 || !n.hasChecksum() || n.divergence.disputed() ||
+			!n.comparisons.status().due(time.Now()) {
 			continue
 		}
 		ready := !slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool {
@@ -111,34 +119,35 @@ func (n *Node) runComparisons(ctx context.Context) {
 			return
 		case <-again:
 		case request := <-n.comparisons.requests:
-			n.comparisons.update(func(c *comparison) { c.began, c.result = time.Now(), agreement.Checkpoint{} })
+			n.comparisons.update(func(c *comparison) { *c = comparison{began: time.Now(), equal: c.equal} })
 			sum, err := slowDigest(request.view, n.stopped)
 			if err != nil {
 				return
 			}
-			n.comparisons.update(func(c *comparison) { c.result = agreement.Checkpoint{Index: request.index, Sum: sum} })
+			n.comparisons.update(func(c *comparison) {
+				c.result, c.took = agreement.Checkpoint{Index: request.index, Sum: sum}, time.Since(c.began)
+			})
 		}
 		n.judge(ctx, subjectState)
 		again = time.After(digestInterval)
-		if n.allHaveDigest(ctx) {
+		poll := n.pollParticipants(ctx)
+		lacking := len(poll.Votes) == 0 || len(poll.Silent()) > 0
+		n.comparisons.update(func(c *comparison) { c.lacking = lacking })
+		if !lacking && len(poll.Differing()) == 0 && n.divergence.state() == directory.DivergenceNone {
 			n.comparisons.update(func(c *comparison) { c.equal = time.Now() })
-			n.logger.Info("all nodes hold the same data", "entry", n.latest(subjectState).Index)
+			n.logger.Info("all nodes in service hold the same data", "entry", n.latest(subjectState).Index)
 			again = nil
 		}
 	}
 }
 
-// allHaveDigest reports whether every member that is not excluded has this node's latest digest.
-func (n *Node) allHaveDigest(ctx context.Context) bool {
-	if n.divergence.state() != directory.DivergenceNone {
-		return false
-	}
+// pollParticipants asks every member that is not excluded for its digest.
+func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
 	participants := n.participants(ctx)
 	servers := slices.DeleteFunc(n.members.present(), func(s raft.Server) bool {
 		return !slices.ContainsFunc(participants, func(m directory.Member) bool { return m.ID == string(s.ID) })
 	})
-	poll := n.pollMembers(ctx, subjectState, n.latest(subjectState), servers, nil)
-	return len(servers) > 0 && !slices.ContainsFunc(poll.Votes, func(v agreement.Vote) bool { return !v.Known || v.Sum != poll.Own })
+	return n.pollMembers(ctx, subjectState, n.latest(subjectState), servers, nil)
 }
 
 // slowDigest hashes a view with pauses, so that requests do not notice. It fails only if the node stops.

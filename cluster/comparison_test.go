@@ -17,6 +17,8 @@ func TestComparison_isDueDailyAndSoonAfterAnIncompleteOne(t *testing.T) {
 		"none since the start":    {comparison{}, 0, true},
 		"complete, hours ago":     {complete, 23 * time.Hour, false},
 		"complete, a day ago":     {complete, 24 * time.Hour, true},
+		"a member has no digest":  {comparison{began: began, lacking: true, took: time.Second}, 10 * time.Second, true},
+		"a member may be slower":  {comparison{began: began, lacking: true, took: time.Minute}, 2 * time.Minute, false},
 		"still running":           {incomplete, time.Minute, false},
 		"incomplete, minutes ago": {incomplete, 10 * time.Minute, true},
 	}

@@ -154,7 +154,8 @@ func (n *Node) arguable(s subject) (own agreement.Checkpoint, ok bool) {
 
 // setSplit begins a split at an index, or ends it with 0. It reports whether that is a change.
 func (n *Node) setSplit(s subject, index uint64) bool {
-	if before := n.divergence.splitAt(s).Swap(index); (before == 0) == (index == 0) {
+	at := n.divergence.splitAt(s)
+	if before := at.Load(); (before == 0) == (index == 0) || !at.CompareAndSwap(before, index) {
 		return false
 	}
 	if s == subjectEntries {
@@ -163,6 +164,14 @@ func (n *Node) setSplit(s subject, index uint64) bool {
 		}
 	}
 	return true
+}
+
+// withholds reports whether this node, as the leader, must send nothing to a follower whose log ends at an index.
+//
+// A voter that lacks the disputed entry would copy this node's version and give it a majority, although this node may lead only
+// by chance. That is for the operator to decide.
+func (n *Node) withholds(followerIndex uint64) bool {
+	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }
 
 // exclude takes this node out of service for good. The process goes on, so that it can report why.

@@ -2,14 +2,17 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/agreement"
 	"domicile/cluster/peer"
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
+	"domicile/internal/pause"
 )
 
 // Keep decides for the data of one voter when nodes differ and no version has a majority. id is a node's name or a Member.ID.
@@ -57,7 +60,7 @@ func (s *session) keep(ctx context.Context, r *wire.Reader, _ *wire.Writer) erro
 
 // prevail demotes voters until a majority has this node's data. The node must be the leader and have the given id.
 func (n *Node) prevail(ctx context.Context, id, actor string) error {
-	if term, _ := n.leadership.term(); term == 0 || id != string(n.self.ID) {
+	if n.raft.State() != raft.Leader || id != string(n.self.ID) {
 		return errNotLeader
 	}
 	select {
@@ -66,15 +69,55 @@ func (n *Node) prevail(ctx context.Context, id, actor string) error {
 	case <-ctx.Done():
 		return unavailable(ctx.Err(), "another request to keep this node is still running")
 	}
-	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
-	for _, s := range []subject{subjectEntries, subjectState} {
-		for n.divergence.splitAt(s).Load() != 0 {
-			if err := n.demoteNext(ctx, s); err != nil {
-				return err
-			}
+	s := subjectState
+	if n.divergence.disputed() {
+		s = subjectEntries
+	}
+	if n.divergence.splitAt(s).Load() == 0 {
+		return nil // An earlier request has done it.
+	}
+	for n.divergence.splitAt(s).Load() != 0 {
+		if err := n.demoteNext(ctx, s); err != nil {
+			return err
 		}
 	}
+	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
+	if _, err := n.Propose(ctx, command.Command{Actor: actor, Payload: &command.KeepNode{Name: n.identity.Node}}); err != nil {
+		n.logger.Error("record the choice in the audit log", "error", err)
+	}
+	if s == subjectEntries {
+		return nil
+	}
+	if err := n.dropLog(ctx); err != nil {
+		n.logger.Error("take a snapshot; replacements may differ from this node", "error", err)
+	}
 	return nil
+}
+
+// dropLog takes a snapshot and deletes the log before it. New nodes then copy this node's state, which its log may not reproduce.
+func (n *Node) dropLog(ctx context.Context) error {
+	// A node that differs must be excluded first, or the snapshot could replace the data that it has to keep.
+	for slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool { return m.Divergence != directory.DivergenceNone }) {
+		if err := pause.For(ctx, disputeInterval); err != nil {
+			return err
+		}
+	}
+	setTrailing := func(entries uint64) error {
+		config := n.raft.ReloadableConfig()
+		config.TrailingLogs = entries
+		return n.raft.ReloadConfig(config)
+	}
+	if err := setTrailing(1); err != nil {
+		return err
+	}
+	done := make(chan error, 1)
+	go func() { done <- errors.Join(n.raft.Snapshot().Error(), setTrailing(n.config.TrailingLogs)) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return nil // A large snapshot outlasts the request, and continues.
+	}
 }
 
 // demoteNext demotes one voter, or ends the dispute if this node has a majority.
@@ -92,6 +135,10 @@ func (n *Node) demoteNext(ctx context.Context, s subject) error {
 		return nil
 	case verdict == agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has other data than %s", n.identity.Node)
+	case s == subjectState && len(poll.Silent()) > 0:
+		// It would get its vote back without being compared, and could outvote this node later.
+		return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
+			"otherwise start it, or remove it", peer.NodeName(raft.ServerID(poll.Silent()[0])))
 	}
 	demoted := raft.ServerID(poll.NextDemotion())
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {

@@ -74,7 +74,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	}
 	return []prometheus.Collector{
 		divergence(directory.DivergenceExcluded), divergence(directory.DivergenceDisputed), divergence(directory.DivergenceMismatched),
-		gauge("compared_timestamp_seconds", "When all members last had the same full state; 0: not since this node started.", func() float64 {
+		gauge("compared_timestamp_seconds", "When all members in service last had the same full state; 0: not since this node started.", func() float64 {
 			return float64(max(0, n.comparisons.status().equal.Unix()))
 		}),
 		gauge("is_leader", "1 on the leader.", func() float64 { return truth(n.raft.State() == raft.Leader) }),

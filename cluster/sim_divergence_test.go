@@ -211,7 +211,7 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 	})
 }
 
-func TestDivergence_withoutAMajorityStopsWritesUntilAVoterReturns(t *testing.T) {
+func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, odd, absent := w.three()
 		w.kill(absent)
@@ -233,9 +233,55 @@ func TestDivergence_withoutAMajorityStopsWritesUntilAVoterReturns(t *testing.T) 
 		}
 		w.retire(joiner)
 
+		// The voter that returns never had the entry. It must not side with whichever node happens to lead.
+		w.faults.clear()
+		if err := leader.node().HandOver(context.Background(), odd.name); err != nil {
+			w.t.Fatal(err)
+		}
 		w.revive(absent)
+		time.Sleep(15 * time.Second)
+		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, odd)
+		if w.read(absent) {
+			w.t.Error("the voter that is behind serves a read")
+		}
+
+		if err := odd.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.mustServe(15*time.Second, leader, absent)
+		if !slices.ContainsFunc(slices.Collect(absent.node().FSM().View().RegionAudit()), func(row *directory.AuditRow) bool {
+			return row.Event == "member.kept" && row.Subject == leader.name && row.Actor == "operator"
+		}) {
+			w.t.Error("the audit log does not have the choice")
+		}
+	})
+}
+
+func TestDivergence_returningVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, witness := w.three()
+		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == odd.name }))
+		w.forkLog([]*machine{odd})
+		w.kill(witness)
+		heal()
+		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, odd)
+		w.revive(witness)
 		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
-		w.mustServe(time.Second, leader, absent)
+		w.mustServe(time.Second, leader, witness)
+	})
+}
+
+func TestDivergence_learnerGetsNoVoteDuringADispute(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.found(2)
+		leader := w.leader()
+		odd, learner := w.without(leader)[0], w.addMachine()
+		w.start(learner)
+		w.mustServe(time.Second, learner)
+		w.forkLog([]*machine{odd})
+		time.Sleep(5 * time.Second)
+		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, odd)
 	})
 }
 
@@ -250,7 +296,6 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 		}
 		w.forkLog([]*machine{kept}, []*machine{third})
 		w.awaitDivergence(time.Second, directory.DivergenceDisputed, w.all()...)
-		_, want := kept.node().Digest()
 		time.Sleep(100 * time.Millisecond) // The nodes store the dispute.
 
 		w.restart(w.all()...)
@@ -273,12 +318,12 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 			w.t.Fatalf("Keep: %v", errs)
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader, third)
-		if _, got := kept.node().Digest(); got != want {
-			w.t.Error("the kept node's data changed")
-		}
 		w.mustServe(time.Second, kept)
 		w.replace(leader, third)
 		w.mustAgree()
+		if o, _ := leader.node().FSM().View().Organization(clustertest.CreateOrganization(-1).Organization); o.Record().Name != "Organization -2" {
+			w.t.Errorf("the region has %q, which is not the kept version", o.Record().Name)
+		}
 	})
 }
 
@@ -331,11 +376,24 @@ func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
 			w.t.Errorf("Ready() = %v; compared at %s", err, leader.node().Status().Compared)
 		}
 
+		w.kill(third)
+		if err := leader.node().Keep(context.Background(), kept.name, "operator"); directory.KindOf(err) != directory.KindConflict {
+			w.t.Errorf("Keep while a voter cannot be compared: %v", err)
+		}
+		w.revive(third)
+		w.await("it has caught up", 5*time.Second, func() bool { return w.read(third) })
+		w.forkState(third, 2)
+		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, third)
+
 		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
+		// The log does not reproduce the kept state, so the replacements need its snapshot.
+		w.replace(leader, third)
+		w.mustAgree()
+		w.mustCompareEqual()
 	})
 }
 

@@ -47,7 +47,7 @@ type Status struct {
 	Ready       string               `json:"ready"`   // "" when ready, or why not
 	Certificate time.Time            `json:"certificate_expires"`
 	Divergence  directory.Divergence `json:"divergence,omitempty"`
-	Compared    time.Time            `json:"compared,omitzero"` // when all members last had the same full state
+	Compared    time.Time            `json:"compared,omitzero"` // when all members in service last had the same full state
 	Members     []directory.Member   `json:"members"`
 }
 

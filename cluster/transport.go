@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"io"
 	"maps"
 	"sync"
 	"time"
@@ -16,10 +17,11 @@ const transportTimeout = 10 * time.Second
 // transport carries raft's requests. It adds this package's optimizations to the workarounds of raftfix.
 type transport struct {
 	*raftfix.Transport
-	hush     *hush
-	starts   *headStarts
-	contacts contacts
-	pace     time.Duration // between a follower's last answer and the next heartbeat
+	hush      *hush
+	starts    *headStarts
+	contacts  contacts
+	withholds func(followerIndex uint64) bool
+	pace      time.Duration // between a follower's last answer and the next heartbeat
 }
 
 func newTransport(n *Node) *transport {
@@ -40,6 +42,7 @@ func newTransport(n *Node) *transport {
 	return &transport{
 		Transport: fixed,
 		hush:      hush,
+		withholds: n.withholds,
 		pace:      min(n.config.Timing.Heartbeat/4, maxAge/2),
 		starts:    newHeadStarts(fixed.AppendEntries, hush.answered),
 	}
@@ -49,6 +52,9 @@ func newTransport(n *Node) *transport {
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if isHeartbeat(args) { // raft sends up to ten in each timeout, and they are most of what an idle region costs
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.pace)))
+	}
+	if len(args.Entries) > 0 && t.withholds(args.PrevLogEntry) {
+		return errDisputed
 	}
 	raftfix.BoundCommit(args)
 	if t.hush.hold(id, args) {
@@ -61,6 +67,16 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 		t.contacts.note(id)
 	}
 	return err
+}
+
+// InstallSnapshot implements raft.Transport.
+func (t *transport) InstallSnapshot(
+	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+) error {
+	if t.withholds(0) {
+		return errDisputed
+	}
+	return t.Transport.InstallSnapshot(id, to, args, resp, data)
 }
 
 // contacts remembers when each member last answered this node's raft.

@@ -129,6 +129,7 @@ var table = map[command.Kind]applyFunc{
 	command.KindAckWebhook:              on(ackWebhook),
 	command.KindNoteNodes:               on(noteNodes),
 	command.KindRemoveNode:              on(removeNode),
+	command.KindKeepNode:                on(keepNode),
 	command.KindAllowNode:               on(allowNode),
 	command.KindEndQuiet:                on(endQuiet),
 	command.KindStepMove:                in(stepMove),

@@ -51,6 +51,11 @@ func allowNode(tx *applying, p *command.AllowNode) (command.Result, *directory.E
 	return tx.changed(0), nil
 }
 
+func keepNode(tx *applying, p *command.KeepNode) (command.Result, *directory.Error) {
+	tx.tellByHand("member.kept", p.Name, "")
+	return tx.changed(0), nil
+}
+
 func validNode(name string) bool { return name != "" && len(name) <= directory.MaxNodeName }
 
 func endQuiet(tx *applying, p *command.EndQuiet) (command.Result, *directory.Error) {

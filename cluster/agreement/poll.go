@@ -64,17 +64,27 @@ func (p Poll) Differing() (voters []string) {
 	return voters
 }
 
+// Silent lists the voters whose checksum is unknown.
+func (p Poll) Silent() (voters []string) {
+	for _, v := range p.Votes {
+		if !v.Known {
+			voters = append(voters, v.Voter)
+		}
+	}
+	return voters
+}
+
 // NextDemotion returns a voter that must lose its vote for this node to get a majority. The verdict must be Split or
 // Inconclusive, and the node must be a voter.
 //
 // A voter that differs goes first, as long as the responding voters remain a majority that can commit the change. A silent voter
 // goes only otherwise, because its removal could give the majority to another checksum.
 func (p Poll) NextDemotion() string {
-	silent := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return v.Known })
+	silent := p.Silent()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differs(v) })
 	responding := len(p.Votes) - len(silent)
 	if len(differing) == 0 || responding-1 < majority(len(p.Votes)-1) {
-		return silent[0].Voter
+		return silent[0]
 	}
 	return slices.MaxFunc(differing, func(a, b Vote) int { return p.count(a.Sum) - p.count(b.Sum) }).Voter
 }

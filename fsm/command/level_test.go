@@ -21,6 +21,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(sampleOrder, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case slices.Contains(ninthLevelSamples, p):
+			want = command.NinthLevel
 		case slices.Contains(eighthLevelSamples, p):
 			want = command.EighthLevel
 		case slices.Contains(seventhLevelSamples, p):

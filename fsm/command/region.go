@@ -17,6 +17,9 @@ type RemoveNode struct{ Name string }
 // AllowNode lets a node join again that was removed.
 type AllowNode struct{ Name string }
 
+// KeepNode records in the audit log that an operator chose the data of one node over that of others.
+type KeepNode struct{ Name string }
+
 // EndQuiet says that a restored region is the real one: it sends again what it has to. With Drop it forgets the mails and logouts that
 // waited until now.
 type EndQuiet struct{ Drop bool }
@@ -26,6 +29,9 @@ func (p *NoteNodes) fields(f wire.Fields) { wire.Texts(f, &p.Names) }
 
 func (*RemoveNode) Kind() Kind             { return KindRemoveNode }
 func (p *RemoveNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }
+
+func (*KeepNode) Kind() Kind             { return KindKeepNode }
+func (p *KeepNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }
 
 func (*AllowNode) Kind() Kind             { return KindAllowNode }
 func (p *AllowNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }

@@ -136,6 +136,8 @@ var table = [...]row{
 	KindPutSCIMID:   {"put_scim_id", wire.EighthLevel, never, made[PutSCIMID]},
 	KindPutSCIMPath: {"put_scim_path", wire.EighthLevel, always, made[PutSCIMPath]}, // the path before is served no more
 	KindPutLink:     {"put_link", wire.EighthLevel, never, made[PutLink]},
+
+	KindKeepNode: {"keep_node", wire.NinthLevel, never, made[KeepNode]},
 }
 
 // Kinds lists every known kind.

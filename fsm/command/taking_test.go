@@ -22,7 +22,7 @@ var keeping = []command.Kind{
 	command.KindRestoreLoss,
 	command.KindCreateKey, command.KindOpenKey, command.KindNoteBackup,
 	command.KindPutWebhook, command.KindDeleteWebhook, command.KindAckWebhook,
-	command.KindNoteNodes, command.KindAllowNode, command.KindEndQuiet,
+	command.KindNoteNodes, command.KindAllowNode, command.KindKeepNode, command.KindEndQuiet,
 	command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindReseal,
 }
 

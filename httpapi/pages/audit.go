@@ -145,6 +145,7 @@ var auditEvents = map[string]string{
 	"brand.changed":                      "Brand changed",
 	"brand.deleted":                      "Brand removed",
 	"group.deleted":                      "Group deleted",
+	"member.kept":                        "Data of one node kept",
 	"member.allowed":                     "Node allowed to join again",
 	"member.joined":                      "Node joined",
 	"member.removed":                     "Node removed",
