@@ -188,7 +188,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 	}
 	_, hasBody := op["requestBody"]
 	order := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
-		"/allow", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
+		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // is told, with nothing to say
 	})
 	if takesBody := method == "post" && !order || method == "put" || method == "patch"; hasBody != takesBody {

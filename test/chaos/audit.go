@@ -155,7 +155,7 @@ var alarms = []string{"nodes hold different data", "this node is excluded", "dat
 func (s *side) findAlarms() error {
 	for _, p := range s.places {
 		log, err := os.ReadFile(p.node.Log())
-		if err != nil {
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes that test this checker have no log.
 			return err
 		}
 		for _, alarm := range alarms {
