@@ -111,10 +111,14 @@ log:
 traces:
   endpoint: ""                                # http://127.0.0.1:4318
   sample: 0.01
+  trust_forwarded: false                      # true: trusted_proxies replace their clients' traceparent, so their traces continue
 
 # Metrics go to such a collector, too, once a minute. Prometheus reads them at ops_listen.
 metrics:
   endpoint: ""
+
+# Lets OTEL_* environment variables set collectors, sampler and service name where this file does not (docs/monitoring.md).
+otel_variables: false
 
 # How long a stopping node goes on serving after it has said that it is not ready, so that balancers notice.
 drain_delay: 5s

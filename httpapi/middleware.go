@@ -55,8 +55,8 @@ func (w *walk) serve(c *gin.Context) {
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	ctx, span := w.tracer.Start(ctx, w.span.nameFor(c.Request), serverKind...)
 	event := telemetry.NewEvent(c.Request.Method, w.route.path)
+	ctx, span := w.startSpan(ctx, w.span.nameFor(c.Request), c.Request, event)
 	ctx = telemetry.WithEvent(ctx, event)
 	c.Request = c.Request.WithContext(ctx)
 	w.metrics.Begin()
@@ -75,7 +75,7 @@ func (w *walk) serve(c *gin.Context) {
 			panic(http.ErrAbortHandler) // half an answer is out: cut the connection rather than pretend
 		}
 	}()
-	w.prepare(c, span.SpanContext().TraceID().String())
+	w.prepare(c, telemetry.RequestID(ctx))
 	if err := w.route.handler(c); err != nil {
 		w.refuse(c, w.route.class.protocol, err)
 	}

@@ -48,6 +48,9 @@ type Deps struct {
 	ClientHeader      string             // where they say it; empty: X-Forwarded-For
 	Dev               bool
 
+	// TrustForwardedTraces says that the trusted proxies never pass on a client's traceparent header.
+	TrustForwardedTraces bool
+
 	// Ready is asked at each request whether this node should get more of them; it must not block. While it answers an
 	// error, requests are still served, but connections are closed so that clients go elsewhere. nil: always ready.
 	Ready func() error

@@ -4,5 +4,6 @@
 //
 // The guarded client never connects to a special-use address (the dialled address is checked, so DNS rebinding gains nothing), never follows a
 // redirect, never uses a proxy from the environment, and never reads a response without limits of time and size. ForEndpoint
-// is a separate client without the guard, which reaches only one endpoint that the operator chose.
+// is a separate client without the guard, which reaches only one endpoint that the operator chose. Collector does the same for
+// the clients of OpenTelemetry's exporters.
 package egress

@@ -29,6 +29,7 @@ type Event struct {
 	route        string
 	organization string
 	errorKind    string
+	requestID    string // empty: the trace id
 	status       int
 	seq          atomic.Uint64
 	forwarded    atomic.Bool
@@ -58,6 +59,13 @@ func EventFrom(ctx context.Context) *Event {
 func (e *Event) SetOrganization(id string) {
 	if e != nil {
 		e.organization = id
+	}
+}
+
+// SetRequestID records the id of a request that does not use its trace id.
+func (e *Event) SetRequestID(id string) {
+	if e != nil {
+		e.requestID = id
 	}
 }
 
@@ -151,6 +159,7 @@ func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) 
 	)
 	attrs = appendText(attrs, "organization", e.organization)
 	attrs = appendText(attrs, "error", e.errorKind)
+	attrs = appendText(attrs, "request_id", e.requestID)
 	if seq := e.seq.Load(); seq != 0 {
 		attrs = append(attrs, slog.Uint64("seq", seq))
 	}

@@ -10,13 +10,16 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+
+	"domicile/internal/egress"
 )
 
 // scrubber removes error texts from spans before they leave the process and
 // turns export failures into log lines instead of the SDK's global handler.
 type scrubber struct {
-	next  sdktrace.SpanExporter
-	fault faults
+	next      sdktrace.SpanExporter
+	collector egress.Collector
+	fault     faults
 }
 
 func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
@@ -24,7 +27,7 @@ func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpa
 	for i, span := range spans {
 		clean[i] = scrubbed{span}
 	}
-	s.fault.note(s.next.ExportSpans(counting(ctx), clean), len(spans))
+	s.fault.note(s.next.ExportSpans(s.collector.Counting(ctx), clean), len(spans))
 	return nil
 }
 
@@ -72,6 +75,12 @@ type spanLine struct {
 	Attributes map[string]any `json:"attributes,omitempty"`
 	Resource   map[string]any `json:"resource,omitempty"`
 	Events     []string       `json:"events,omitempty"`
+	Links      []spanLink     `json:"links,omitempty"`
+}
+
+type spanLink struct {
+	TraceID string `json:"trace_id"`
+	SpanID  string `json:"span_id"`
 }
 
 // ExportSpans appends the batch. The SDK never calls it concurrently.
@@ -106,6 +115,9 @@ func lineOf(span sdktrace.ReadOnlySpan) spanLine {
 	}
 	for _, e := range span.Events() {
 		line.Events = append(line.Events, e.Name)
+	}
+	for _, link := range span.Links() {
+		line.Links = append(line.Links, spanLink{link.SpanContext.TraceID().String(), link.SpanContext.SpanID().String()})
 	}
 	return line
 }

@@ -3,7 +3,6 @@ package telemetry
 import (
 	"context"
 	"log/slog"
-	"net/url"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,26 +19,9 @@ import (
 
 // ExportConfig names the collector for metrics or the log, and their source.
 type ExportConfig struct {
-	Endpoint string // OTLP/HTTP: "https://collector:4318", or the full URL
-	Version  string
-	Region   string
-	Node     string
+	Endpoint string // full URL for OTLP/HTTP
+	Source   Source
 	Log      *slog.Logger // for messages that cannot go to the collector, such as that it is down
-}
-
-// endpoint adds the path of a signal to an address that has none, as OTEL_EXPORTER_OTLP_ENDPOINT means it.
-func endpoint(address, path string) string {
-	u, err := url.Parse(address)
-	if err != nil || u.Path != "" && u.Path != "/" {
-		return address
-	}
-	u.Path = path
-	return u.String()
-}
-
-// counting counts the connections of an export. Our own client would ignore the certificate settings in OTEL_EXPORTER_OTLP_*.
-func counting(ctx context.Context) context.Context {
-	return egress.Counting(ctx, egress.ToTelemetry, "collector")
 }
 
 // faults writes a line when exporting begins to fail, and one when it works again.
@@ -68,18 +50,19 @@ func (f *faults) note(err error, count int) {
 
 // ExportMetrics sends what gatherer has to a collector, once a minute, until it is stopped.
 func ExportMetrics(ctx context.Context, cfg ExportConfig, gatherer prometheus.Gatherer) (stop func(context.Context) error, err error) {
-	exporter, err := otlpmetrichttp.New(ctx, otlpmetrichttp.WithEndpointURL(endpoint(cfg.Endpoint, "/v1/metrics")), otlpmetrichttp.WithTimeout(tryPatience))
+	collector, err := egress.NewCollector(cfg.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	reader := metric.NewPeriodicReader(&metricExporter{exporter, faults{what: "metrics", log: cfg.Log}},
+	exporter, err := otlpmetrichttp.New(ctx,
+		otlpmetrichttp.WithEndpointURL(cfg.Endpoint), otlpmetrichttp.WithProxy(collector.Proxy), otlpmetrichttp.WithTimeout(tryPatience))
+	if err != nil {
+		return nil, err
+	}
+	reader := metric.NewPeriodicReader(&metricExporter{exporter, collector, faults{what: "metrics", log: cfg.Log}},
 		metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(gatherer))))
-	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(describe(cfg.source())))
+	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(cfg.Source.resource()))
 	return quietly(provider.Shutdown), nil
-}
-
-func (c *ExportConfig) source() TraceConfig {
-	return TraceConfig{Version: c.Version, Region: c.Region, Node: c.Node}
 }
 
 // quietly stops an exporter. An unreachable collector is not an error at shutdown.
@@ -92,36 +75,43 @@ func quietly(stop func(context.Context) error) func(context.Context) error {
 
 type metricExporter struct {
 	metric.Exporter
-	fault faults
+	collector egress.Collector
+	fault     faults
 }
 
 // Export implements metric.Exporter.
 func (x *metricExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
-	x.fault.note(x.Exporter.Export(counting(ctx), metrics), 1)
+	x.fault.note(x.Exporter.Export(x.collector.Counting(ctx), metrics), 1)
 	return nil
 }
 
 // ExportLog returns a logger that writes to that of cfg and to a collector.
 func ExportLog(ctx context.Context, cfg ExportConfig, level slog.Leveler) (logger *slog.Logger, stop func(context.Context) error, err error) {
-	exporter, err := otlploghttp.New(ctx, otlploghttp.WithEndpointURL(endpoint(cfg.Endpoint, "/v1/logs")), otlploghttp.WithTimeout(tryPatience))
+	collector, err := egress.NewCollector(cfg.Endpoint)
+	if err != nil {
+		return nil, nil, err
+	}
+	exporter, err := otlploghttp.New(ctx,
+		otlploghttp.WithEndpointURL(cfg.Endpoint), otlploghttp.WithProxy(collector.Proxy), otlploghttp.WithTimeout(tryPatience))
 	if err != nil {
 		return nil, nil, err
 	}
 	provider := sdklog.NewLoggerProvider(
-		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{exporter, faults{what: "log lines", log: cfg.Log}})),
-		sdklog.WithResource(describe(cfg.source())))
+		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{exporter, collector, faults{what: "log lines", log: cfg.Log}})),
+		sdklog.WithResource(cfg.Source.resource()))
 	lines := leveled{otelslog.NewHandler("domicile", otelslog.WithLoggerProvider(provider)), level}
 	return slog.New(slog.NewMultiHandler(cfg.Log.Handler(), lines)), quietly(provider.Shutdown), nil
 }
 
 type logExporter struct {
 	sdklog.Exporter
-	fault faults
+	collector egress.Collector
+	fault     faults
 }
 
 // Export implements sdklog.Exporter.
 func (x *logExporter) Export(ctx context.Context, records []sdklog.Record) error {
-	x.fault.note(x.Exporter.Export(counting(ctx), records), len(records))
+	x.fault.note(x.Exporter.Export(x.collector.Counting(ctx), records), len(records))
 	return nil
 }
 

@@ -54,7 +54,7 @@ func TestField_surroundings16_endpoint(t *testing.T) {
 		}
 	}
 	c := newCollector(t)
-	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: c.URL, Sample: 1})
+	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: Resolve(FileSettings{Traces: c.URL}, nil).Traces, Sample: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,12 +102,12 @@ func TestField_surroundings16_metricsAndLog(t *testing.T) {
 	var output bytes.Buffer
 	level := new(slog.LevelVar)
 	own := NewLogger(&output, level, FormatJSON)
-	config := ExportConfig{Endpoint: c.URL, Version: "v9", Region: "us", Node: "us-1", Log: own}
+	config := ExportConfig{Endpoint: c.URL + "/v1/metrics", Source: Source{Node: "us-1"}, Log: own}
 	stopMetrics, err := ExportMetrics(t.Context(), config, NewRegistry())
 	if err != nil {
 		t.Fatal(err)
 	}
-	logger, stopLog, err := ExportLog(t.Context(), config, level)
+	logger, stopLog, err := ExportLog(t.Context(), ExportConfig{Endpoint: c.URL + "/v1/logs", Log: own}, level)
 	if err != nil {
 		t.Fatal(err)
 	}

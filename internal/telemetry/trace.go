@@ -9,25 +9,21 @@ import (
 	"os"
 	"time"
 
-	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
-	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
-	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
+
+	"domicile/internal/egress"
 )
 
 // TraceConfig says where spans go. With neither Endpoint nor File, trace ids
 // are still made (logs use them) and no span is kept.
 type TraceConfig struct {
-	Endpoint string  // OTLP/HTTP collector: "https://collector:4318", or the full URL
-	Sample   float64 // fraction [0, 1] of new traces exported; error spans always are
-	File     string  // development and tests: JSON lines, one span a line
-
-	Service string // service.name; "" = "domicile"
-	Version string // service.version
-	Region  string
-	Node    string
+	Endpoint    string  // full URL for OTLP/HTTP
+	File        string  // development and tests: JSON lines, one span a line
+	Sample      float64 // fraction [0, 1] of traces exported; error spans always are
+	ParentBased bool    // in a continued trace, the caller's decision replaces Sample
+	Source      Source
 
 	// Log receives export failures; nil discards them.
 	Log *slog.Logger
@@ -40,10 +36,11 @@ type TraceConfig struct {
 // enough to be exported after all if they end with an error status, so an
 // unsampled request that succeeds costs well under a microsecond.
 type Tracing struct {
-	provider *sdktrace.TracerProvider // nil: nothing is exported
-	file     *os.File
-	keep     uint64
-	log      *slog.Logger
+	provider    *sdktrace.TracerProvider // nil: nothing is exported
+	file        *os.File
+	keep        uint64
+	parentBased bool
+	log         *slog.Logger
 }
 
 // How long a collector may be down, as during a restart, before spans are dropped. They wait in a queue of maxWaiting; when it is full,
@@ -62,11 +59,15 @@ const (
 // NewTracing builds the pipeline. The context bounds the set-up of the
 // exporter only. Call Shutdown at the end.
 func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
-	t := &Tracing{keep: ratioBound(cfg.Sample), log: cfg.Log}
+	t := &Tracing{keep: ratioBound(cfg.Sample), parentBased: cfg.ParentBased, log: cfg.Log}
 	if t.log == nil {
 		t.log = slog.New(slog.DiscardHandler)
 	}
-	exporter, err := t.exporter(ctx, cfg)
+	collector, err := egress.NewCollector(cfg.Endpoint)
+	if err != nil {
+		return nil, err
+	}
+	exporter, err := t.exporter(ctx, cfg, collector)
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +77,8 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	t.provider = sdktrace.NewTracerProvider(
 		sdktrace.WithSampler(sdktrace.AlwaysSample()), // tracer.Start decided already
 		sdktrace.WithIDGenerator(givenIDs{}),
-		sdktrace.WithResource(describe(cfg)),
-		sdktrace.WithBatcher(&scrubber{next: exporter, fault: faults{what: "spans", log: t.log}},
+		sdktrace.WithResource(cfg.Source.resource()),
+		sdktrace.WithBatcher(&scrubber{next: exporter, collector: collector, fault: faults{what: "spans", log: t.log}},
 			sdktrace.WithBatchTimeout(time.Second),
 			sdktrace.WithExportTimeout(exportPatience),
 			sdktrace.WithMaxQueueSize(maxWaiting),
@@ -86,7 +87,7 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	return t, nil
 }
 
-func (t *Tracing) exporter(ctx context.Context, cfg TraceConfig) (sdktrace.SpanExporter, error) {
+func (t *Tracing) exporter(ctx context.Context, cfg TraceConfig, collector egress.Collector) (sdktrace.SpanExporter, error) {
 	if cfg.File != "" {
 		f, err := os.OpenFile(cfg.File, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 		if err != nil {
@@ -99,7 +100,8 @@ func (t *Tracing) exporter(ctx context.Context, cfg TraceConfig) (sdktrace.SpanE
 		return nil, nil
 	}
 	exporter, err := otlptracehttp.New(ctx,
-		otlptracehttp.WithEndpointURL(endpoint(cfg.Endpoint, "/v1/traces")),
+		otlptracehttp.WithEndpointURL(cfg.Endpoint),
+		otlptracehttp.WithProxy(collector.Proxy),
 		otlptracehttp.WithTimeout(tryPatience),
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryMost, MaxElapsedTime: retryFor,
@@ -109,19 +111,6 @@ func (t *Tracing) exporter(ctx context.Context, cfg TraceConfig) (sdktrace.SpanE
 		return nil, fmt.Errorf("open trace exporter: %w", err)
 	}
 	return exporter, nil
-}
-
-func describe(cfg TraceConfig) *resource.Resource {
-	service := cfg.Service
-	if service == "" {
-		service = "domicile"
-	}
-	return resource.NewWithAttributes(semconv.SchemaURL,
-		attribute.String("service.name", service),
-		attribute.String("service.version", cfg.Version),
-		attribute.String("service.instance.id", cfg.Node),
-		attribute.String("domicile.region", cfg.Region),
-	)
 }
 
 // Provider is the OpenTelemetry tracer provider of the process, to be handed

@@ -25,7 +25,7 @@ import (
 func openTracing(t *testing.T, sample float64) (*Tracing, func() map[string]spanLine) {
 	t.Helper()
 	file := t.TempDir() + "/spans.jsonl"
-	tracing, err := NewTracing(t.Context(), TraceConfig{File: file, Sample: sample, Region: "eu", Node: "n1", Version: "v1"})
+	tracing, err := NewTracing(t.Context(), TraceConfig{File: file, Sample: sample, Source: Source{Service: "domicile", Region: "eu", Node: "n1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestTracing_collector(t *testing.T) {
 	t.Cleanup(collector.Close)
 	var logged bytes.Buffer
 	tracing, err := NewTracing(t.Context(), TraceConfig{
-		Endpoint: collector.URL + "/v1/traces", Sample: 0, Node: "n7",
+		Endpoint: collector.URL + "/v1/traces", Sample: 0, Source: Source{Node: "n7"},
 		Log: slog.New(slog.NewTextHandler(&logged, nil)),
 	})
 	if err != nil {

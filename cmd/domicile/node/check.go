@@ -38,8 +38,9 @@ func Check(ctx context.Context, file string) (Verdict, error) {
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
 		defer os.Remove(cfg.Traces.File) // assemble makes it
 	}
-	cfg.Log.Endpoint = "" // the output is for the caller only
-	n, err := assemble(ctx, cfg)
+	export := exportSettings(cfg)
+	export.Logs = "" // the output is for the caller only
+	n, err := assemble(ctx, cfg, export)
 	if err != nil {
 		return Verdict{}, err
 	}
@@ -59,7 +60,7 @@ func Check(ctx context.Context, file string) (Verdict, error) {
 			faults = append(faults, fmt.Errorf("%s: this machine cannot listen on %s: %w", listener.key, listener.address, err))
 		}
 	}
-	return Verdict{identity, slices.Concat(n.warnings(time.Now()), n.serviceWarnings(ctx))}, errors.Join(faults...)
+	return Verdict{identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx))}, errors.Join(faults...)
 }
 
 // allowList is a key of the configuration that allows private networks.

@@ -50,6 +50,7 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 		Applications: unlessQuiet(node, egress.New(toApplications(cfg, agent)).HTTP()), DNS: resolver,
 		OperatorToken: k.live.operatorHash, TrustedProxies: cfg.TrustedProxies, ClientHeader: cfg.ClientHeader, Ready: node.Ready, Dev: cfg.Dev,
 		Language: languageOf(cfg), Backups: backups, Brand: k.live.brand.Load, Now: time.Now, Logger: o.logger, Registry: o.registry, Tracing: o.tracing,
+		TrustForwardedTraces: cfg.Traces.TrustForwarded,
 	}
 	if sender != nil {
 		parts.Mail = mailUnlessQuiet(node, sender.Send)

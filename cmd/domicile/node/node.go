@@ -47,12 +47,12 @@ type node struct {
 }
 
 // assemble builds the node without opening network or disk, so it finds every error in a configuration. The caller closes the node.
-func assemble(ctx context.Context, cfg config.Config) (_ *node, err error) {
+func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, taken: settingsOf(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
 		return nil, err
 	}
-	if n.observability, err = observe(ctx, cfg, n.keys.credentials.Identity()); err != nil {
+	if n.observability, err = observe(ctx, cfg, export, n.keys.credentials.Identity()); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -89,7 +89,7 @@ func Serve(ctx context.Context, file string) (err error) {
 	if err != nil {
 		return err
 	}
-	n, err := assemble(ctx, cfg)
+	n, err := assemble(ctx, cfg, exportSettings(cfg))
 	if err != nil {
 		return err
 	}
@@ -113,8 +113,8 @@ func (n *node) open(ctx context.Context) error {
 	if err := mayEnter(n.cfg); err != nil {
 		return err
 	}
-	for _, shut := range slices.Concat(shutNetworks(n.cfg), shutServiceNetworks(n.cfg)) {
-		n.logger.Warn(shut)
+	for _, warning := range slices.Concat(shutNetworks(n.cfg), shutServiceNetworks(n.cfg), n.export.Warnings) {
+		n.logger.Warn(warning)
 	}
 	var err error
 	if n.public, err = listen(n.cfg, n.keys.live.tls()); err != nil {
@@ -135,7 +135,7 @@ func (n *node) open(ctx context.Context) error {
 		Digest:   func() any { return digestOf(n.cluster) },
 	})
 	if err == nil {
-		err = n.exportMetrics(ctx, n.cfg.Metrics.Endpoint, n.keys.credentials.Identity())
+		err = n.exportMetrics(ctx)
 	}
 	if err != nil {
 		return errors.Join(err, n.cluster.Shutdown(context.WithoutCancel(ctx)))

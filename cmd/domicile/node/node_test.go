@@ -139,7 +139,7 @@ func (p *place) serve() (*node, *lines) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	n, err := assemble(p.t.Context(), cfg)
+	n, err := assemble(p.t.Context(), cfg, exportSettings(cfg))
 	if err != nil {
 		p.t.Fatal(err)
 	}

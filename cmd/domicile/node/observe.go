@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/cmd/domicile/node/config"
+	"domicile/internal/egress"
 	"domicile/internal/release"
 	"domicile/internal/seal"
 	"domicile/internal/telemetry"
@@ -23,33 +24,33 @@ type observability struct {
 	output   *telemetry.BufferedWriter
 	registry *prometheus.Registry
 	tracing  *telemetry.Tracing
+	export   telemetry.Settings
+	source   telemetry.Source
 	exports  []func(context.Context) error // flush and stop the exporters
 }
 
-func observe(ctx context.Context, cfg config.Config, identity seal.Identity) (*observability, error) {
-	o := &observability{level: new(slog.LevelVar), registry: telemetry.NewRegistry()}
+func observe(ctx context.Context, cfg config.Config, export telemetry.Settings, identity seal.Identity) (*observability, error) {
+	o := &observability{level: new(slog.LevelVar), registry: telemetry.NewRegistry(), export: export}
 	if err := o.level.UnmarshalText([]byte(cfg.Log.Level)); err != nil {
 		return nil, fmt.Errorf("log.level: %w", err)
 	}
 	o.output = telemetry.NewBufferedWriter(os.Stderr, telemetry.WriterConfig{})
 	o.registry.MustRegister(telemetry.DroppedLines(o.output))
 	o.logger = telemetry.NewLogger(o.output, o.level, cfg.Log.Format).With("region", identity.Region, "node", identity.Node)
-	source := telemetry.ExportConfig{Version: release.Version(), Region: identity.Region, Node: identity.Node, Log: o.logger}
-	if source.Endpoint = cfg.Log.Endpoint; source.Endpoint != "" {
-		logger, stop, err := telemetry.ExportLog(ctx, source, o.level)
+	local := o.logger
+	o.source = telemetry.Source{
+		Service: export.Service, Version: release.Version(), Region: identity.Region, Cluster: identity.Cluster, Node: identity.Node,
+	}
+	if export.Logs != "" {
+		logger, stop, err := telemetry.ExportLog(ctx, telemetry.ExportConfig{Endpoint: export.Logs, Source: o.source, Log: local}, o.level)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("log.endpoint: %w", err), o.output.Close())
 		}
 		o.logger, o.exports = logger, append(o.exports, stop)
 	}
-	sample := 0.01
-	if cfg.Traces.Sample != nil {
-		sample = *cfg.Traces.Sample
-	}
 	var err error
 	o.tracing, err = telemetry.NewTracing(ctx, telemetry.TraceConfig{
-		Endpoint: cfg.Traces.Endpoint, Sample: sample, File: cfg.Traces.File, Version: release.Version(),
-		Region: identity.Region, Node: identity.Node, Log: source.Log,
+		Endpoint: export.Traces, File: cfg.Traces.File, Sample: export.Sample, ParentBased: export.ParentBased, Source: o.source, Log: local,
 	})
 	if err != nil {
 		return nil, errors.Join(err, o.output.Close())
@@ -57,14 +58,34 @@ func observe(ctx context.Context, cfg config.Config, identity seal.Identity) (*o
 	return o, nil
 }
 
+// exportSettings reads the environment only if the file asks for it. Platforms set OTEL_* variables for all their programs, and
+// data must not leave a node because it was upgraded.
+func exportSettings(cfg config.Config) telemetry.Settings {
+	var getenv func(string) string
+	if cfg.OTelVariables {
+		getenv = os.Getenv
+	}
+	return telemetry.Resolve(telemetry.FileSettings{
+		Traces: cfg.Traces.Endpoint, Metrics: cfg.Metrics.Endpoint, Logs: cfg.Log.Endpoint, Sample: cfg.Traces.Sample,
+	}, getenv)
+}
+
+// collectors names the destinations of telemetry for the residency report.
+func (o *observability) collectors() (names []string) {
+	for _, address := range []string{o.export.Logs, o.export.Metrics, o.export.Traces} {
+		if collector, err := egress.NewCollector(address); err == nil && address != "" {
+			names = append(names, collector.String())
+		}
+	}
+	return names
+}
+
 // exportMetrics sends metrics to a collector, if one is configured. All metrics must be registered, and their sources running.
-func (o *observability) exportMetrics(ctx context.Context, endpoint string, identity seal.Identity) error {
-	if endpoint == "" {
+func (o *observability) exportMetrics(ctx context.Context) error {
+	if o.export.Metrics == "" {
 		return nil
 	}
-	stop, err := telemetry.ExportMetrics(ctx, telemetry.ExportConfig{
-		Endpoint: endpoint, Version: release.Version(), Region: identity.Region, Node: identity.Node, Log: o.logger,
-	}, o.registry)
+	stop, err := telemetry.ExportMetrics(ctx, telemetry.ExportConfig{Endpoint: o.export.Metrics, Source: o.source, Log: o.logger}, o.registry)
 	if err != nil {
 		return fmt.Errorf("metrics.endpoint: %w", err)
 	}

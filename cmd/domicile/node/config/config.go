@@ -78,6 +78,8 @@ type Config struct {
 	Traces Traces `yaml:"traces"`
 	// Metrics sets a collector for metrics, in addition to /metrics.
 	Metrics Metrics `yaml:"metrics,omitempty"`
+	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name, where this file does not.
+	OTelVariables bool `yaml:"otel_variables,omitempty"`
 	// DrainDelay is how long a stopping node keeps serving after it reports not ready, so that load balancers notice. Zero: 5s.
 	DrainDelay time.Duration `yaml:"drain_delay"`
 	// Dev relaxes checks for a laptop: plain-http cookies, providers on loopback. Never for production; a node in dev mode refuses to
@@ -208,6 +210,8 @@ type Traces struct {
 	Endpoint string   `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/traces. Empty: no traces leave the node
 	Sample   *float64 `yaml:"sample"`   // share of successful requests, 0 to 1; errors are always kept. Absent: 0.01
 	File     string   `yaml:"file"`     // append spans as JSON lines, for development. Empty: none
+	// TrustForwarded continues the traces of all requests from trusted proxies, which must then replace their clients' traceparent.
+	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 
 // Metrics sets OpenTelemetry metrics.
@@ -341,6 +345,9 @@ func (c *Config) validate() error {
 	}
 	if c.ProxyProtocol && len(c.TrustedProxies) == 0 {
 		fault("proxy_protocol has no effect without trusted_proxies")
+	}
+	if c.Traces.TrustForwarded && len(c.TrustedProxies) == 0 {
+		fault("traces.trust_forwarded has no effect without trusted_proxies")
 	}
 	if strings.Trim(c.ClientHeader, headerCharacters) != "" {
 		fault("client_header %q must be the name of a header", c.ClientHeader)

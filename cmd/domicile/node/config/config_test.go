@@ -91,6 +91,7 @@ func TestLoad_faultsAreNamed(t *testing.T) {
 		"metrics by name":      {"metrics: {endpoint: \"collector:4318\"}\n", "metrics.endpoint"},
 		"log by name":          {"log: {endpoint: \"collector:4318\"}\n", "log.endpoint"},
 		"balancer unknown":     {"proxy_protocol: true\n", "without trusted_proxies"},
+		"traces of no proxy":   {"traces: {trust_forwarded: true}\n", "without trusted_proxies"},
 		"header with a colon":  {"client_header: \"X-Real-IP:\"\n", "client_header"},
 		"language unknown":     {"mail: {smtp: \"m:25\", from: a@example.com, language: tlh}\n", "mail.language"},
 		"half a colour":        {"brand: {color: \"#ffcc0\"}\n", "must be like #1f6153"},

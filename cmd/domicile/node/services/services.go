@@ -72,6 +72,8 @@ type Parts struct {
 	Logger   *slog.Logger
 	Registry *prometheus.Registry
 	Tracing  *telemetry.Tracing
+
+	TrustForwardedTraces bool // see httpapi.Deps
 }
 
 // Services are the services of one node. The caller must run the recorder and the sign-in service.
@@ -131,7 +133,7 @@ func New(p Parts) (*Services, error) {
 		}),
 		Limiter: limit.New(p.Now, p.Registry), Region: p.Region, Regions: p.Regions, Brand: p.Brand,
 		OperatorTokenHash: p.OperatorToken, TrustedProxies: p.TrustedProxies, ClientHeader: p.ClientHeader, Dev: p.Dev, Ready: p.Ready,
-		Logger: p.Logger, Metrics: telemetry.NewHTTPMetrics(p.Registry), Tracing: p.Tracing, Now: p.Now,
+		Logger: p.Logger, Metrics: telemetry.NewHTTPMetrics(p.Registry), Tracing: p.Tracing, TrustForwardedTraces: p.TrustForwardedTraces, Now: p.Now,
 	}
 	return s, nil
 }

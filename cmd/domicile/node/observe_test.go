@@ -1,0 +1,142 @@
+package node
+
+import (
+	"crypto/tls"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"domicile/internal/api"
+	"domicile/internal/egress"
+)
+
+// collector records the bodies that it receives, by path.
+type collector struct {
+	*httptest.Server
+	mu     sync.Mutex
+	bodies map[string]string
+}
+
+func newCollector(t *testing.T) *collector {
+	c := &collector{bodies: make(map[string]string)}
+	c.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.bodies[r.URL.Path] += string(body)
+	}))
+	t.Cleanup(c.Close)
+	return c
+}
+
+func (c *collector) host() string { return c.Listener.Addr().String() }
+
+// exportAll runs a node with more configuration, lets it produce each signal, and stops it. It returns the collectors that the
+// residency report allows.
+func exportAll(t *testing.T, configuration string, header http.Header) (allowed string) {
+	t.Run("node", func(t *testing.T) {
+		p := newPlace(t)
+		p.change("domicile.yaml", "drain_delay", configuration+"\ndrain_delay")
+		p.change("domicile.yaml", "level: error", "level: info")
+		n, _ := p.serve()
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+p.public+"/nothing", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header = header
+		transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
+		response, err := transport.RoundTrip(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		for _, row := range n.allowed() {
+			if row.Kind == string(egress.ToTelemetry) {
+				allowed = row.To
+			}
+		}
+	})
+	return allowed
+}
+
+func setOTelVariables(t *testing.T, c *collector) {
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", c.URL)
+	t.Setenv("OTEL_SERVICE_NAME", "renamed-service")
+	t.Setenv("OTEL_TRACES_SAMPLER", "always_on")
+}
+
+func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
+	fromVariable, fromFile := newCollector(t), newCollector(t)
+	setOTelVariables(t, fromVariable)
+	t.Setenv("OTEL_SDK_DISABLED", "true")
+	allowed := exportAll(t, "metrics: {endpoint: "+fromFile.URL+"}", http.Header{})
+	if len(fromVariable.bodies) > 0 || allowed != fromFile.host() {
+		t.Errorf("the variable's collector got %d signals, and the report allows %q", len(fromVariable.bodies), allowed)
+	}
+	if body := fromFile.bodies["/v1/metrics"]; body == "" || strings.Contains(body, "renamed-service") {
+		t.Error("variables changed the export that the file configures")
+	}
+}
+
+func TestOTelVariables_fillInWhatTheFileLeavesOpenAndAreReported(t *testing.T) {
+	fromVariable, fromFile := newCollector(t), newCollector(t)
+	setOTelVariables(t, fromVariable)
+	allowed := exportAll(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})
+	for path, c := range map[string]*collector{"/v1/traces": fromVariable, "/v1/logs": fromVariable, "/v1/metrics": fromFile} {
+		if !strings.Contains(c.bodies[path], "renamed-service") {
+			t.Errorf("%s did not arrive with the service's name", path)
+		}
+		called := slices.ContainsFunc(egress.Called.Rows(), func(row api.Called) bool {
+			return row.Kind == string(egress.ToTelemetry) && row.Host == c.host()
+		})
+		if !called || !strings.Contains(allowed, c.host()) {
+			t.Errorf("the report lacks the collector of %s: called %t, allowed %q", path, called, allowed)
+		}
+	}
+	if fromVariable.bodies["/v1/metrics"] != "" {
+		t.Error("the variable won over the file")
+	}
+}
+
+func TestOTelVariables_invalidOnesAreWarnings(t *testing.T) {
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "127.0.0.1")
+	p := newPlace(t)
+	p.change("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
+	if verdict, err := Check(t.Context(), p.config()); err != nil || !strings.Contains(strings.Join(verdict.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
+		t.Errorf("got %+v, %v", verdict, err)
+	}
+}
+
+func TestTelemetry_followsNoRedirectToAnotherHost(t *testing.T) {
+	other := newCollector(t)
+	_, port, _ := net.SplitHostPort(other.host())
+	var redirected sync.Map
+	redirector := &collector{Server: httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		redirected.Store(r.URL.Path, true)
+		http.Redirect(w, r, "http://localhost:"+port+r.URL.Path, http.StatusTemporaryRedirect)
+	}))}
+	defer redirector.Close()
+	setOTelVariables(t, redirector)
+	exportAll(t, "otel_variables: true", http.Header{})
+	for _, path := range []string{"/v1/traces", "/v1/metrics", "/v1/logs"} {
+		if _, ok := redirected.Load(path); !ok || other.bodies[path] != "" {
+			t.Errorf("%s: sent %t, and the other host got %d bytes", path, ok, len(other.bodies[path]))
+		}
+	}
+}
+
+func TestTraces_continueFromProxiesThatReplaceTheHeader(t *testing.T) {
+	c := newCollector(t)
+	// The ids are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the protocol buffer.
+	exportAll(t, "trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
+		"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},
+	})
+	if !strings.Contains(c.bodies["/v1/traces"], "trace-of-a-proxy") {
+		t.Error("the proxy's trace was not continued")
+	}
+}

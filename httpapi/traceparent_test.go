@@ -1,0 +1,149 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gin-gonic/gin"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"domicile/internal/telemetry"
+)
+
+const (
+	// Every ratio above 0 samples this trace id, so a caller who could choose it could force sampling.
+	callerTrace = "0123456789abcdef0000000000000001"
+	callerSpan  = "0123456789abcdef"
+
+	proxyPeer    = "10.0.0.1:1"
+	strangerPeer = "203.0.113.7:1"
+)
+
+// tracedRequest is a request with a traceparent header, and the configuration of the node that gets it.
+type tracedRequest struct {
+	peer, client   string
+	unsampled      bool
+	trustForwarded bool
+	config         telemetry.TraceConfig
+}
+
+// send returns the exported spans, the log and the response's request id.
+func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) {
+	t.Helper()
+	r.config.File = t.TempDir() + "/spans"
+	tracing, err := telemetry.NewTracing(t.Context(), r.config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lines bytes.Buffer
+	logger := telemetry.NewLogger(&lines, new(slog.LevelVar), telemetry.FormatJSON)
+	a := &server{
+		Deps: Deps{
+			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now, Tracing: tracing,
+			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, ClientHeader: forwarded, TrustForwardedTraces: r.trustForwarded,
+		},
+		events: telemetry.NewEventLog(logger, telemetry.EventLogConfig{}), tracer: tracing.Tracer("test"),
+	}
+	gin.SetMode(gin.ReleaseMode)
+	engine := gin.New()
+	engine.GET("/x", a.serve(route{method: http.MethodGet, path: "/x", class: classAPI, handler: func(*gin.Context) error { return nil }}))
+
+	request, response := httptest.NewRequest(http.MethodGet, "/x", nil), httptest.NewRecorder()
+	request.RemoteAddr = r.peer
+	request.Header.Set("traceparent", "00-"+callerTrace+"-"+callerSpan+map[bool]string{false: "-01", true: "-00"}[r.unsampled])
+	if r.client != "" {
+		request.Header.Set(forwarded, r.client)
+	}
+	tidy{engine, forwarded}.ServeHTTP(response, request)
+	if err := tracing.Shutdown(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if spans, err = os.ReadFile(r.config.File); err != nil {
+		t.Fatal(err)
+	}
+	return spans, lines.String(), response.Header().Get("X-Request-Id")
+}
+
+var (
+	trustedCallers = map[string]tracedRequest{
+		"a proxy":                          {peer: proxyPeer},
+		"a proxy on a dual-stack socket":   {peer: "[::ffff:10.0.0.1]:1"},
+		"a trusted client behind a proxy":  {peer: proxyPeer, client: "10.0.0.2:4, 10.0.0.3"},
+		"a proxy that replaces the header": {peer: proxyPeer, client: "203.0.113.7", trustForwarded: true},
+	}
+	untrustedCallers = map[string]tracedRequest{
+		"a stranger":                          {peer: strangerPeer},
+		"a stranger who claims to be a proxy": {peer: strangerPeer, client: "10.0.0.2", trustForwarded: true},
+		"a stranger behind a proxy":           {peer: proxyPeer, client: "10.0.0.2, 203.0.113.7"},
+		"a stranger behind two proxies":       {peer: proxyPeer, client: "203.0.113.7, 10.0.0.2"},
+		"an unknown client behind a proxy":    {peer: proxyPeer, client: "unknown"},
+	}
+)
+
+type exportedSpan struct {
+	TraceID  string `json:"trace_id"`
+	SpanID   string `json:"span_id"`
+	ParentID string `json:"parent_id"`
+	Links    []exportedSpan
+}
+
+func TestTraceparent_ofATrustedCallerIsContinued(t *testing.T) {
+	for name, request := range trustedCallers {
+		request.config.ParentBased = true
+		spans, log, requestID := request.send(t)
+		var span exportedSpan
+		if err := json.Unmarshal(spans, &span); err != nil || span.TraceID != callerTrace || span.ParentID != callerSpan || span.Links != nil {
+			t.Errorf("%s: exported %s", name, spans)
+		}
+		if len(requestID) != 32 || requestID == callerTrace {
+			t.Errorf("%s: the request id is %q", name, requestID)
+		}
+		if !strings.Contains(log, `"request_id":"`+requestID) || !strings.Contains(log, `"trace_id":"`+callerTrace) {
+			t.Errorf("%s: the log does not lead from the request id to the trace: %s", name, log)
+		}
+	}
+}
+
+func TestTraceparent_ofAnUntrustedCallerIsOnlyLinked(t *testing.T) {
+	for name, request := range untrustedCallers {
+		request.config.Sample = 1
+		spans, log, requestID := request.send(t)
+		var span exportedSpan
+		if err := json.Unmarshal(spans, &span); err != nil || span.TraceID != requestID || span.ParentID != "" || strings.Contains(log, callerTrace) {
+			t.Errorf("%s: exported %s and logged %s", name, spans, log)
+		}
+		if len(span.Links) != 1 || span.Links[0].TraceID != callerTrace || span.Links[0].SpanID != callerSpan {
+			t.Errorf("%s: the links are %v", name, span.Links)
+		}
+	}
+}
+
+func TestTraceparent_ofAnUntrustedCallerCannotForceSampling(t *testing.T) {
+	for name, request := range untrustedCallers {
+		request.config = telemetry.TraceConfig{Sample: 1e-15, ParentBased: true}
+		if spans, _, _ := request.send(t); len(spans) > 0 {
+			t.Errorf("%s: exported %s", name, spans)
+		}
+	}
+}
+
+func TestTraceparent_decidesSamplingOnlyForAParentBasedSampler(t *testing.T) {
+	for request, want := range map[tracedRequest]bool{
+		{config: telemetry.TraceConfig{Sample: 0}}:                                     false,
+		{config: telemetry.TraceConfig{Sample: 1}, unsampled: true}:                    true,
+		{config: telemetry.TraceConfig{Sample: 1, ParentBased: true}, unsampled: true}: false,
+	} {
+		request.peer = proxyPeer
+		if spans, _, _ := request.send(t); (len(spans) > 0) != want {
+			t.Errorf("%+v: exported %q", request, spans)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package telemetry
+
+import (
+	"context"
+	"net/http"
+
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
+)
+
+// Parent returns the span that a request names in its traceparent header (W3C Trace Context). The result is invalid if the
+// header is missing, repeated or malformed, or if this node exports no spans. It never has a tracestate, which is free text.
+func (t *Tracing) Parent(header http.Header) trace.SpanContext {
+	if t == nil || t.provider == nil {
+		return trace.SpanContext{}
+	}
+	values := header["Traceparent"]
+	if len(values) != 1 {
+		return trace.SpanContext{}
+	}
+	carrier := propagation.MapCarrier{"traceparent": values[0]}
+	return trace.SpanContextFromContext(propagation.TraceContext{}.Extract(context.Background(), carrier))
+}
+
+// Continue returns a context whose spans join the trace of a trusted caller.
+func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) context.Context {
+	if !t.parentBased {
+		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(traceNumber(parent.TraceID()) < t.keep))
+	}
+	return trace.ContextWithRemoteSpanContext(ctx, parent)
+}
+
+// NewRequestID returns an id for a request that cannot use its trace id, because other requests may share the trace.
+func NewRequestID() string { return newTraceID().String() }
+
+// RequestID returns the X-Request-Id of the request that ctx belongs to, or "".
+func RequestID(ctx context.Context) string {
+	if e := EventFrom(ctx); e != nil && e.requestID != "" {
+		return e.requestID
+	}
+	if span := trace.SpanContextFromContext(ctx); span.HasTraceID() {
+		return span.TraceID().String()
+	}
+	return ""
+}

@@ -1,0 +1,188 @@
+package telemetry
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	defaultService = "domicile"
+	defaultSample  = 0.01
+)
+
+// FileSettings is what the configuration file says about exports. Zero values are not set.
+type FileSettings struct {
+	Traces, Metrics, Logs string // collectors, with or without the signal's path
+	Sample                *float64
+}
+
+// Settings is what a node exports, and where to.
+type Settings struct {
+	Traces, Metrics, Logs string // full URLs; empty: the signal is not exported
+	Service               string
+	Sample                float64 // see TraceConfig
+	ParentBased           bool
+	Warnings              []string // about variables that were ignored
+}
+
+// Resolve combines the file with OpenTelemetry's environment variables. The file wins. A nil getenv ignores the variables.
+//
+// As OpenTelemetry's specification requires, an empty variable counts as unset, and an invalid one is ignored with a warning.
+// Unlike there, no collector is the default. The SDK reads further variables itself, but none that selects a destination.
+func Resolve(file FileSettings, getenv func(string) string) Settings {
+	env := &environment{getenv: getenv}
+	if env.choice("OTEL_SDK_DISABLED", "true", "false") == "true" {
+		env.getenv = nil
+		if file.Traces+file.Metrics+file.Logs != "" {
+			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors in the configuration file")
+		}
+	}
+	s := Settings{
+		Traces:  env.collector("traces", file.Traces),
+		Metrics: env.collector("metrics", file.Metrics),
+		Logs:    env.collector("logs", file.Logs),
+		Service: cmp.Or(env.get("OTEL_SERVICE_NAME"), env.attribute("service.name"), defaultService),
+	}
+	sampler := env.sampler(file.Sample)
+	if sampler.off {
+		s.Traces = ""
+	}
+	s.Sample, s.ParentBased, s.Warnings = sampler.ratio, sampler.parentBased, env.warnings
+	return s
+}
+
+// environment reads variables and collects warnings. Warnings never quote a value, because a URL may contain a secret.
+type environment struct {
+	getenv   func(string) string
+	warnings []string
+}
+
+func (e *environment) get(name string) string {
+	if e.getenv == nil {
+		return ""
+	}
+	return strings.TrimSpace(e.getenv(name))
+}
+
+func (e *environment) warn(format string, args ...any) {
+	if warning := fmt.Sprintf(format, args...); !slices.Contains(e.warnings, warning) {
+		e.warnings = append(e.warnings, warning)
+	}
+}
+
+// choice returns a variable in lower case if it is one of the known values, and "" otherwise.
+func (e *environment) choice(name string, known ...string) string {
+	value := strings.ToLower(e.get(name))
+	if value != "" && !slices.Contains(known, value) {
+		e.warn("%s is ignored: it must be one of %s", name, strings.Join(known, ", "))
+		return ""
+	}
+	return value
+}
+
+// collector returns the URL to which a signal is exported, or "".
+func (e *environment) collector(signal, file string) string {
+	if file != "" {
+		return endpoint(file, "/v1/"+signal)
+	}
+	upper := strings.ToUpper(signal)
+	if !e.exportsOTLP("OTEL_" + upper + "_EXPORTER") {
+		return ""
+	}
+	// An invalid URL for one signal must not send that signal to the general collector instead.
+	name, path := "OTEL_EXPORTER_OTLP_"+upper+"_ENDPOINT", ""
+	if e.get(name) == "" {
+		name, path = "OTEL_EXPORTER_OTLP_ENDPOINT", "v1/"+signal
+	}
+	if e.get(name) == "" {
+		return ""
+	}
+	u, err := url.Parse(e.get(name))
+	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+		e.warn("%s is ignored: it must be an http(s) URL", name)
+		return ""
+	}
+	if protocol := cmp.Or(e.get("OTEL_EXPORTER_OTLP_"+upper+"_PROTOCOL"), e.get("OTEL_EXPORTER_OTLP_PROTOCOL")); strings.EqualFold(protocol, "grpc") {
+		e.warn("%s is ignored: its protocol is grpc, and only OTLP over HTTP is supported", name)
+		return ""
+	}
+	if path != "" || u.Path == "" {
+		u.Path = strings.TrimSuffix(u.Path, "/") + "/" + path
+	}
+	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
+}
+
+// exportsOTLP reports whether a list of exporters is unset or includes OTLP.
+func (e *environment) exportsOTLP(name string) bool {
+	list := strings.ToLower(e.get(name))
+	for exporter := range strings.SplitSeq(list, ",") {
+		if strings.TrimSpace(exporter) == "otlp" {
+			return true
+		}
+	}
+	if list != "" && list != "none" {
+		e.warn("%s counts as none: only otlp is supported", name)
+	}
+	return list == ""
+}
+
+// attribute returns one value of OTEL_RESOURCE_ATTRIBUTES.
+func (e *environment) attribute(key string) (value string) {
+	for pair := range strings.SplitSeq(e.get("OTEL_RESOURCE_ATTRIBUTES"), ",") {
+		if k, v, _ := strings.Cut(pair, "="); strings.TrimSpace(k) == key {
+			value, _ = url.PathUnescape(strings.TrimSpace(v)) // An invalid value is ignored.
+		}
+	}
+	return value
+}
+
+// sampler is a value of OTEL_TRACES_SAMPLER.
+type sampler struct {
+	ratio       float64
+	parentBased bool
+	off         bool // not even failed spans are exported
+}
+
+var samplers = map[string]sampler{
+	"always_on":                {ratio: 1},
+	"always_off":               {off: true},
+	"traceidratio":             {ratio: 1},
+	"parentbased_always_on":    {ratio: 1, parentBased: true},
+	"parentbased_always_off":   {parentBased: true},
+	"parentbased_traceidratio": {ratio: 1, parentBased: true},
+}
+
+func (e *environment) sampler(file *float64) sampler {
+	if file != nil {
+		// 0 and 1 mean none and all, whatever a caller has decided.
+		return sampler{ratio: *file, parentBased: *file > 0 && *file < 1}
+	}
+	name := e.choice("OTEL_TRACES_SAMPLER", slices.Sorted(maps.Keys(samplers))...)
+	if name == "" {
+		return sampler{ratio: defaultSample, parentBased: true}
+	}
+	chosen := samplers[name]
+	if arg := e.get("OTEL_TRACES_SAMPLER_ARG"); arg != "" && strings.HasSuffix(name, "traceidratio") {
+		if ratio, err := strconv.ParseFloat(arg, 64); err == nil && ratio >= 0 && ratio <= 1 {
+			chosen.ratio = ratio
+		} else {
+			e.warn("OTEL_TRACES_SAMPLER_ARG is ignored: it must be between 0 and 1")
+		}
+	}
+	return chosen
+}
+
+// endpoint adds the path of a signal to an address that has none.
+func endpoint(address, path string) string {
+	u, err := url.Parse(address)
+	if err != nil || u.Path != "" && u.Path != "/" {
+		return address
+	}
+	u.Path = path
+	return u.String()
+}
