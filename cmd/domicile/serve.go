@@ -13,7 +13,7 @@ import (
 
 func newServeCommand() *cobra.Command {
 	var file string
-	var check, withParent bool
+	var check, configOnly, withParent bool
 	var out cli.Output
 	cmd := &cobra.Command{
 		Use:   "serve",
@@ -27,6 +27,12 @@ func newServeCommand() *cobra.Command {
 				return checkConfig(cmd, file, &out)
 			}
 			ctx := cmd.Context()
+			if configOnly {
+				if err := node.CheckConfig(ctx, file); err != nil {
+					return err
+				}
+				return out.Done(cmd.OutOrStdout(), "the configuration is good; the files that it names were not checked")
+			}
 			if withParent {
 				var stop context.CancelFunc
 				ctx, stop = followParent(ctx, cmd.InOrStdin())
@@ -38,6 +44,7 @@ func newServeCommand() *cobra.Command {
 	cmd.Flags().StringVar(&file, "config", "/etc/domicile/domicile.yaml", "configuration file")
 	out.Flag(cmd)
 	cmd.Flags().BoolVar(&check, "check", false, "check the configuration and the files it names, and exit")
+	cmd.Flags().BoolVar(&configOnly, "check-config", false, "check the configuration without the files it names, and exit")
 	cmd.Flags().BoolVar(&withParent, "with-parent", false, "stop when standard input ends")
 	must(cmd.Flags().MarkHidden("with-parent"))
 	return cmd

@@ -1,0 +1,65 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"domicile/cmd/domicile/node/config"
+	"domicile/internal/seal"
+	"domicile/internal/telemetry"
+)
+
+// CheckConfig finds the errors that lie in a configuration file itself, on a machine that has none of the files that it names.
+// It builds the node as Serve does, with throwaway keys in a temporary directory. It opens no connection and runs no command.
+func CheckConfig(ctx context.Context, file string) error {
+	cfg, err := config.Load(file)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "domicile-check-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := useThrowawayKeys(&cfg, dir); err != nil {
+		return err
+	}
+	n, err := assemble(ctx, cfg, telemetry.Settings{})
+	if err != nil {
+		return err
+	}
+	return n.close()
+}
+
+// useThrowawayKeys points the files that a node needs to new ones in dir, and leaves out those that it can do without.
+func useThrowawayKeys(cfg *config.Config, dir string) error {
+	ca, caKey, err := seal.NewAuthority(cfg.Region, time.Now())
+	if err != nil {
+		return err
+	}
+	certificate, key, err := seal.IssueNode(ca, caKey, "check", []string{"localhost"}, time.Now(), time.Hour)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	write := func(name string, content []byte) string {
+		path := filepath.Join(dir, name)
+		errs = append(errs, os.WriteFile(path, content, 0o600))
+		return path
+	}
+	cfg.Peer.CAFile, cfg.Peer.CertificateFile = write("ca.pem", ca), write("node.pem", certificate)
+	cfg.Peer.KeyFile = write("node.key", []byte(key.Reveal()))
+	cfg.KeyringFile, cfg.KeyringCommand = write("keyring.json", seal.GenerateKeyring().Encode()), nil
+	secret := write("secret", []byte(strings.Repeat("A", 32))) // Valid base64, as the phone webhook needs.
+	for _, file := range []*string{&cfg.Mail.PasswordFile, &cfg.Mail.OAuth.ClientSecretFile, &cfg.Backup.S3.SecretKeyFile, &cfg.Phone.SecretFile} {
+		if *file != "" {
+			*file = secret
+		}
+	}
+	cfg.OperatorTokenFile, cfg.TLSCertificateFile, cfg.TLSKeyFile, cfg.Brand.Logo, cfg.Traces.File = "", "", "", "", ""
+	return errors.Join(errs...)
+}
