@@ -1,4 +1,4 @@
-# What the rules are for, and what they are not for: promtool test rules deploy/prometheus/rules_test.yaml
+# What the rules are for, and what they are not for: promtool test rules deploy/prometheus/*_test.yaml
 rule_files: [rules.yaml]
 evaluation_interval: 30s
 tests:
@@ -22,7 +22,8 @@ tests:
         alertname: DomicileNodeDown
         exp_alerts:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: us-1}
-            exp_annotations: {summary: "us-1 is down; the next loss of three stops the writes of the region."}
+            exp_annotations: {summary: "us-1 is down; the next loss of three stops the writes of the region.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#a-node-stays-down"}
 
   - name: two of three nodes are dead
     interval: 30s
@@ -37,12 +38,14 @@ tests:
         alertname: DomicileNoLeader
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "Region us has no leader, so it takes no writes."}
+            exp_annotations: {summary: "Region us has no leader, so it takes no writes.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#no-leader"}
       - eval_time: 10m
         alertname: DomicileMajorityNotReady
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "Most nodes of region us serve nobody."}
+            exp_annotations: {summary: "Most nodes of region us serve nobody.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready"}
 
   - name: nothing can be scraped
     interval: 30s
@@ -54,7 +57,8 @@ tests:
         alertname: DomicileNothingScraped
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "No node of region us can be scraped, so nobody knows how it is."}
+            exp_annotations: {summary: "No node of region us can be scraped, so nobody knows how it is.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}
 
   - name: a small disk with room, and one without; memory
     interval: 30s
@@ -74,12 +78,14 @@ tests:
         alertname: DomicileDiskNearlyFull
         exp_alerts:
           - exp_labels: {severity: page, region: us, instance: full}
-            exp_annotations: {summary: "full has 256MiB of disk left; writes stop at half of that or later."}
+            exp_annotations: {summary: "full has 256MiB of disk left; writes stop at half of that or later.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}
       - eval_time: 15m
         alertname: DomicileMemoryNearlyFull
         exp_alerts:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: full}
-            exp_annotations: {summary: "full uses 960MiB of memory, over 80 % of what it may; beyond it the system ends the node."}
+            exp_annotations: {summary: "full uses 960MiB of memory, over 80 % of what it may; beyond it the system ends the node.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}
 
   - name: a move that was interrupted
     interval: 30s
@@ -91,7 +97,8 @@ tests:
         alertname: DomicileOrganizationFrozen
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "An organization in region us takes no writes or sign-ins, because its move was not finished."}
+            exp_annotations: {summary: "An organization in region us takes no writes or sign-ins, because its move was not finished.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/move.md#if-a-move-is-interrupted"}
 
   - name: a restored region that nobody has called the real one
     interval: 30s
@@ -103,7 +110,8 @@ tests:
         alertname: DomicileQuiet
         exp_alerts:
           - exp_labels: {severity: ticket, region: us}
-            exp_annotations: {summary: "Region us was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end."}
+            exp_annotations: {summary: "Region us was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end.",
+              runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#quiet-mode"}
 
   # From here on, what is in region us or on node us-1 is in trouble. Region eu and node us-2 come close, and must raise no alert.
   - name: the scrape job is missing
@@ -111,7 +119,8 @@ tests:
     alert_rule_test:
       - {eval_time: 4m, alertname: DomicileNothingScraped}
       - {eval_time: 6m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, job: domicile},
-          exp_annotations: {summary: "No node can be scraped, so nobody knows how it is."}}]}
+          exp_annotations: {summary: "No node can be scraped, so nobody knows how it is.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a new node does not catch up; an eighth one needs no vote
     interval: 1m
@@ -134,10 +143,12 @@ tests:
     alert_rule_test:
       - {eval_time: 9m, alertname: DomicileVoterMissing}
       - {eval_time: 11m, alertname: DomicileVoterMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Region us has 2 voters, fewer than nodes that are scraped."}}]}
+          exp_annotations: {summary: "Region us has 2 voters, fewer than nodes that are scraped.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 9m, alertname: DomicileLearnerStuck}
       - {eval_time: 11m, alertname: DomicileLearnerStuck, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A node of region us does not catch up, so it gets no vote."}}]}
+          exp_annotations: {summary: "A node of region us does not catch up, so it gets no vote.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a node stands still; one of a busy region is half a minute behind
     interval: 1m
@@ -148,23 +159,8 @@ tests:
       - {series: 'domicile_cluster_seq{region="eu", instance="follower"}', values: "0+10000x15"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileNodeLags, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A node of region us is more than a minute of writes behind."}}]}
-
-  - name: backups stop
-    interval: 1m
-    input_series:
-      - {series: 'domicile_cluster_last_backup_timestamp_seconds{region="us"}', values: "0x200"}
-      - {series: 'domicile_cluster_last_backup_timestamp_seconds{region="eu"}', values: "0x59 3600x59 7200x59 10800x59"}
-      - {series: 'domicile_backup_proven_timestamp_seconds{region="us", instance="leader"}', values: "0x200"}
-      - {series: 'domicile_backup_proven_timestamp_seconds{region="eu", instance="leader"}', values: "0x59 3600x59 7200x59 10800x59"}
-      - {series: 'domicile_backup_proven_timestamp_seconds{region="eu", instance="follower"}', values: "0x200"}
-    alert_rule_test:
-      - {eval_time: 2h55m, alertname: DomicileBackupMissing}
-      - {eval_time: 3h5m, alertname: DomicileBackupMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Region us had no backup for three hours, or none at all."}}]}
-      - {eval_time: 2h55m, alertname: DomicileBackupNotProven}
-      - {eval_time: 3h5m, alertname: DomicileBackupNotProven, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Region us has not proven a scheduled backup for three hours."}}]}
+          exp_annotations: {summary: "A node of region us is more than a minute of writes behind.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: 2 % are slow or fail, against 0.5 %
     interval: 1m
@@ -187,12 +183,15 @@ tests:
       - {series: 'domicile_http_requests_total{region="eu", status="4xx"}', values: "0+995x15"}
     alert_rule_test:
       - {eval_time: 15m, alertname: DomicileSlowWrites, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Writes in region us take 750ms at the 99th percentile."}}]}
+          exp_annotations: {summary: "Writes in region us take 750ms at the 99th percentile.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 15m, alertname: DomicileSlowDisk, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 appends to its log in 75ms at the 99th percentile."}}]}
+          exp_annotations: {summary: "us-1 appends to its log in 75ms at the 99th percentile.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 4m, alertname: DomicileFailingRequests}
       - {eval_time: 15m, alertname: DomicileFailingRequests, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "2% of the requests in region us fail."}}]}
+          exp_annotations: {summary: "2% of the requests in region us fail.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: trouble with sign-ins
     interval: 1m
@@ -212,18 +211,24 @@ tests:
       - {series: 'domicile_oidc_client_secret_expires_in_seconds{region="eu", connection="c1"}', values: "1296000x10"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileSignInFault, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references."}}]}
+          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 30m, alertname: DomicileSignInFault}
       - {eval_time: 45m, alertname: DomicileSignInFault, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references."}}]}
+          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileClientSecretRefused, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An identity provider refuses our client secret; the log of region us names the connection."}}]}
+          exp_annotations: {summary: "An identity provider refuses our client secret; the log of region us names the connection.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileProviderMoved, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An identity provider of region us says that its endpoints are on other hosts now; client secrets go there. See domicile provider list."}}]}
+          exp_annotations: {summary: "An identity provider of region us says that its endpoints are on other hosts now; client secrets go there. See domicile provider list.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicilePreviousSecretUsed, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An identity provider takes the previous client secret only; the log of region us names the connection."}}]}
+          exp_annotations: {summary: "An identity provider takes the previous client secret only; the log of region us names the connection.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileClientSecretExpires, exp_alerts: [{exp_labels: {severity: ticket, region: us, connection: c1},
-          exp_annotations: {summary: "The client secret of connection c1 in region us expires in 13d 0h 0m 0s."}}]}
+          exp_annotations: {summary: "The client secret of connection c1 in region us expires in 13d 0h 0m 0s.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a frequent job fails
     interval: 1m
@@ -234,16 +239,8 @@ tests:
       - {series: 'domicile_duty_runs_total{region="eu", duty="backup", outcome="ok"}', values: "1+1x15"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: backup},
-          exp_annotations: {summary: 'The leader of region us fails at its job "backup"; its log says why.'}}]}
-
-  - name: an hourly job fails every time
-    interval: 1m
-    input_series:
-      - {series: 'domicile_duty_runs_total{region="us", duty="secret reminders", outcome="failed"}', values: "1x59 2x59 3x59"}
-    alert_rule_test:
-      - {eval_time: 90m, alertname: DomicileDutyFails}
-      - {eval_time: 150m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: secret reminders},
-          exp_annotations: {summary: 'The leader of region us fails at its job "secret reminders"; its log says why.'}}]}
+          exp_annotations: {summary: 'The leader of region us fails at its job "backup"; its log says why.',
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: mails, logouts and webhooks wait
     interval: 1m
@@ -264,20 +261,27 @@ tests:
       - {series: 'domicile_errands_total{region="eu", kind="logout", outcome="delivered"}', values: "0x4 1x70"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileLogoutsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An application of region us has not taken a logout for 11m 0s; the leader's log names it."}}]}
+          exp_annotations: {summary: "An application of region us has not taken a logout for 11m 0s; the leader's log names it.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A mail of region us has been waiting for 5h 0m 0s; after two days it is dropped."}}]}
+          exp_annotations: {summary: "A mail of region us has been waiting for 5h 0m 0s; after two days it is dropped.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 9m, alertname: DomicileErrandsPileUp}
       - {eval_time: 11m, alertname: DomicileErrandsPileUp, exp_alerts: [{exp_labels: {severity: ticket, region: us, kind: logout},
-          exp_annotations: {summary: "10001 outbox messages (logout) of region us wait; from 100,000 on the oldest are dropped."}}]}
+          exp_annotations: {summary: "10001 outbox messages (logout) of region us wait; from 100,000 on the oldest are dropped.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileWebhookRefuses, exp_alerts: [{exp_labels: {severity: ticket, region: us, webhook: w1},
-          exp_annotations: {summary: "Webhook w1 of region us has refused its next event for 16m 0s; domicile webhook get shows its answers."}}]}
+          exp_annotations: {summary: "Webhook w1 of region us has refused its next event for 16m 0s; domicile webhook get shows its answers.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/events.md#webhooks"}}]}
       - {eval_time: 10m, alertname: DomicileMailsFail, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "The mail server of region us takes no mails; the leader's log says why."}}]}
+          exp_annotations: {summary: "The mail server of region us takes no mails; the leader's log says why.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileMailsRefused, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "The mail server of region us refuses an address; the leader's log names the organization."}}]}
+          exp_annotations: {summary: "The mail server of region us refuses an address; the leader's log names the organization.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileDomainLost, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An organization of region us lost a domain, so people in it cannot be led to their identity provider."}}]}
+          exp_annotations: {summary: "An organization of region us lost a domain, so people in it cannot be led to their identity provider.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: four leaders, against the three of a rolling restart
     interval: 45s
@@ -286,7 +290,8 @@ tests:
       - {series: 'domicile_cluster_leader_changes_total{instance="us-2"}', values: "1x9 4x10"}
     alert_rule_test:
       - {eval_time: 12m, alertname: DomicileLeaderUnstable, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 saw 4 leaders in ten minutes: network, disk, or starved of CPU."}}]}
+          exp_annotations: {summary: "us-1 saw 4 leaders in ten minutes: network, disk, or starved of CPU.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: trouble on one node
     interval: 1m
@@ -307,19 +312,26 @@ tests:
       - {series: 'domicile_cluster_clock_offset_seconds{instance="us-2"}', values: "0.9x10"}
     alert_rule_test:
       - {eval_time: 8m, alertname: DomicileNodeNotReady, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 serves nobody; its /readyz says why."}}]}
+          exp_annotations: {summary: "us-1 serves nobody; its /readyz says why.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready"}}]}
       - {eval_time: 8m, alertname: DomicileDiskHangs, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The disk of us-1 hangs for seconds."}}]}
+          exp_annotations: {summary: "The disk of us-1 hangs for seconds.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicileDiskStalled, exp_alerts: [{exp_labels: {severity: page, instance: us-1},
-          exp_annotations: {summary: "us-1 gave up on its disk."}}]}
+          exp_annotations: {summary: "us-1 gave up on its disk.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75"}}]}
       - {eval_time: 8m, alertname: DomicileQueueFull, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 refused writes: more came than the region takes."}}]}
+          exp_annotations: {summary: "us-1 refused writes: more came than the region takes.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicilePeersRefused, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "Somebody knocks at us-1 with a certificate of another region, cluster or node."}}]}
+          exp_annotations: {summary: "Somebody knocks at us-1 with a certificate of another region, cluster or node.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicileLogLinesLost, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The program that reads the log of us-1 is too slow, and lines are lost."}}]}
+          exp_annotations: {summary: "The program that reads the log of us-1 is too slow, and lines are lost.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicileClockSkew, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The clock of us-1 and the leader's differ by 2s."}}]}
+          exp_annotations: {summary: "The clock of us-1 and the leader's differ by 2s.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#clock-skew"}}]}
       - {eval_time: 15m, alertname: DomicileQueueFull}
 
   - name: certificates end
@@ -331,6 +343,76 @@ tests:
       - {series: 'domicile_public_certificate_expiry_timestamp_seconds{instance="us-2"}', values: "691200"}
     alert_rule_test:
       - {eval_time: 0m, alertname: DomicileCertificateEnds, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The certificate of us-1 ends in 29d 0h 0m 0s."}}]}
+          exp_annotations: {summary: "The certificate of us-1 ends in 29d 0h 0m 0s.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/operations.md#renew-a-node-certificate"}}]}
       - {eval_time: 0m, alertname: DomicilePublicCertificateEnds, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The public certificate of us-1 ends in 6d 0h 0m 0s; a negative time is since when browsers refuse it."}}]}
+          exp_annotations: {summary: "The public certificate of us-1 ends in 6d 0h 0m 0s; a negative time is since when browsers refuse it.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
+
+  - name: backups are blocked, first for one reason and then for the other; a short outage of the bucket
+    interval: 1m
+    input_series:
+      - {series: 'domicile_backup_blocked{region="us", instance="us-1", reason="unchecked"}', values: "1x2 0x10"}
+      - {series: 'domicile_backup_blocked{region="us", instance="us-2", reason="earlier_backups"}', values: "0x2 1x10"}
+      - {series: 'domicile_backup_blocked{region="eu", instance="eu-1", reason="unchecked"}', values: "1x2 0x10"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: DomicileBackupBlocked}
+      - {eval_time: 6m, alertname: DomicileBackupBlocked, exp_alerts: [{exp_labels: {severity: page, region: us},
+          exp_annotations: {summary: "Region us neither takes nor deletes backups, and may have been started empty after a loss of all disks.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#after-all-disks-are-lost"}}]}
+
+  - name: all disks fill up, which pages at once; one full follower does not
+    interval: 30s
+    input_series:
+      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-1"}', values: "200 200 99x7"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-1"}', values: "100x9"}
+      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-2"}', values: "99x9"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-2"}', values: "100x9"}
+      - {series: 'domicile_storage_disk_free_bytes{region="eu", instance="eu-1"}', values: "200x9"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="eu", instance="eu-1"}', values: "100x9"}
+      - {series: 'domicile_cluster_is_leader{region="eu", instance="eu-1"}', values: "1x9"}
+      - {series: 'domicile_storage_disk_free_bytes{region="eu", instance="eu-2"}', values: "99x9"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="eu", instance="eu-2"}', values: "100x9"}
+      - {series: 'domicile_cluster_is_leader{region="eu", instance="eu-2"}', values: "0x9"}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: DomicileDisksFull}
+      - {eval_time: 1m, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
+          exp_annotations: {summary: "Region us refuses writes, because its disks are full.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
+
+  - name: the leader is full, and the node that has room does not take over
+    interval: 30s
+    input_series:
+      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-1"}', values: "99x9"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-1"}', values: "100x9"}
+      - {series: 'domicile_cluster_is_leader{region="us", instance="us-1"}', values: "1x9"}
+      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-2"}', values: "200x9"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-2"}', values: "100x9"}
+      - {series: 'domicile_cluster_is_leader{region="us", instance="us-2"}', values: "0x9"}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
+          exp_annotations: {summary: "Region us refuses writes, because its disks are full.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
+
+  - name: nodes hold different data; elsewhere a voter is slow to respond
+    interval: 30s
+    input_series:
+      - {series: 'domicile_cluster_divergence{region="us", instance="us-1", state="excluded"}', values: "0 1x9"}
+      - {series: 'domicile_cluster_divergence{region="us", instance="us-2", state="excluded"}', values: "0x10"}
+      - {series: 'domicile_cluster_divergence{region="us", instance="us-2", state="disputed"}', values: "0 1x9"}
+      - {series: 'domicile_cluster_divergence{region="us", instance="us-3", state="mismatched"}', values: "0 1x9"}
+      - {series: 'domicile_cluster_divergence{region="eu", instance="eu-1", state="disputed"}', values: "0 0 1 0x7"}
+      - {series: 'domicile_cluster_divergence{region="eu", instance="eu-2", state="mismatched"}', values: "0 0 0 1 1 1 0x4"}
+    alert_rule_test:
+      - {eval_time: 0s, alertname: DomicileNodeExcluded}
+      - {eval_time: 30s, alertname: DomicileNodeExcluded, exp_alerts: [{exp_labels: {severity: page, region: us, instance: us-1, state: excluded},
+          exp_annotations: {summary: "us-1 holds other data than the majority, and serves nothing until it is replaced.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/divergence.md#replace-an-excluded-node"}}]}
+      - {eval_time: 30s, alertname: DomicileDataDisputed}
+      - {eval_time: 1m, alertname: DomicileDataDisputed, exp_alerts: [{exp_labels: {severity: page, region: us},
+          exp_annotations: {summary: "The nodes of region us hold different data, and writes are stopped until you choose a version.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/divergence.md#choose-a-version"}}]}
+      - {eval_time: 2m, alertname: DomicileDataMismatched}
+      - {eval_time: 2m30s, alertname: DomicileDataMismatched, exp_alerts: [{exp_labels: {severity: page, region: us},
+          exp_annotations: {summary: "The nodes of region us hold different data, so responses may depend on the node.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/divergence.md#choose-a-version"}}]}

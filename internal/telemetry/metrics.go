@@ -33,6 +33,15 @@ func buildInfo() prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
+// ClusterInfo tells the clusters of one region apart. Queries join it, because a label on every metric would change existing series.
+func ClusterInfo(id string) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name:        "domicile_cluster_info",
+		Help:        "Always 1; the label is the id of the node's cluster.",
+		ConstLabels: prometheus.Labels{"cluster_id": id},
+	}, func() float64 { return 1 })
+}
+
 // DroppedLines exports how many log lines w has dropped.
 func DroppedLines(w *BufferedWriter) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"bytes"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -66,11 +64,12 @@ func measures(t *testing.T) map[string][]string {
 func describe(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
 	go func() { registry.Describe(descriptions); close(descriptions) }()
-	form := regexp.MustCompile(`fqName: "(\w+)".*variableLabels: \{([^}]*)`)
+	form := regexp.MustCompile(`fqName: "(\w+)".*constLabels: \{(.*)\}, variableLabels: \{([^}]*)`)
+	value := regexp.MustCompile(`="[^"]*"`)
 	known := make(map[string][]string)
 	for d := range descriptions {
 		if parts := form.FindStringSubmatch(d.String()); parts != nil {
-			labels := strings.Split(parts[2], ",")
+			labels := strings.Split(value.ReplaceAllString(parts[2], "")+","+parts[3], ",")
 			for _, suffix := range []string{"", "_bucket", "_sum", "_count"} {
 				known[parts[1]+suffix] = labels
 			}
@@ -87,8 +86,11 @@ var (
 // checkQuery checks that a query asks for metrics that there are, by labels that they or the scrape job give them.
 func checkQuery(t *testing.T, place, query string, known map[string][]string) {
 	t.Helper()
-	labels := []string{"region", "instance", "job", "le"}
+	labels := []string{"region", "instance", "job", "le", "__name__", "cluster", "namespace", "domicile_cluster"}
 	for _, name := range metricName.FindAllString(query, -1) {
+		if name == "domicile_cluster" {
+			continue
+		}
 		own, ok := known[name]
 		if !ok {
 			t.Errorf("%s: there is no metric %s", place, name)
@@ -113,57 +115,36 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
 		t.Fatalf("the registry of this test is not the product's: %d names", len(known))
 	}
-	var rules struct {
-		Groups []struct {
-			Rules []struct {
-				Alert       string            `yaml:"alert"`
-				Expr        string            `yaml:"expr"`
-				For         string            `yaml:"for"`
-				Labels      map[string]string `yaml:"labels"`
-				Annotations map[string]string `yaml:"annotations"`
-			} `yaml:"rules"`
-			Name string `yaml:"name"`
-		} `yaml:"groups"`
-	}
-	decoder := yaml.NewDecoder(bytes.NewReader(read(t, "../../../deploy/prometheus/rules.yaml")))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(&rules); err != nil {
-		t.Fatal(err)
-	}
 	var alerts []string
-	for _, group := range rules.Groups {
-		for _, rule := range group.Rules {
-			alerts = append(alerts, rule.Alert)
-			checkQuery(t, rule.Alert, rule.Expr, known)
-			if severity := rule.Labels["severity"]; severity != "page" && severity != "ticket" || rule.Annotations["summary"] == "" {
-				t.Errorf("%s has severity %q and the summary %q", rule.Alert, severity, rule.Annotations["summary"])
-			}
+	for _, rule := range readRules(t) {
+		checkQuery(t, rule.Alert+rule.Record, rule.Expr, known)
+		if rule.Record != "" {
+			continue
+		}
+		alerts = append(alerts, rule.Alert)
+		if severity := rule.Labels["severity"]; severity != "page" && severity != "ticket" || rule.Annotations["summary"] == "" {
+			t.Errorf("%s has severity %q and the summary %q", rule.Alert, severity, rule.Annotations["summary"])
 		}
 	}
 	checkExplained(t, alerts)
 	checkTested(t, alerts)
 
-	var dashboard struct {
-		Panels []struct {
-			ID      int    `json:"id"`
-			Type    string `json:"type"`
-			Title   string `json:"title"`
-			Targets []struct {
-				Expr string `json:"expr"`
-			} `json:"targets"`
-		} `json:"panels"`
-	}
-	if err := json.Unmarshal(read(t, "../../../deploy/grafana/domicile.json"), &dashboard); err != nil {
-		t.Fatal(err)
-	}
 	ids := make(map[int]bool)
-	for _, panel := range dashboard.Panels {
+	for _, panel := range readPanels(t) {
 		if ids[panel.ID] || panel.Title == "" || (panel.Type == "row") != (len(panel.Targets) == 0) {
 			t.Errorf("panel %d %q is no panel", panel.ID, panel.Title)
 		}
 		ids[panel.ID] = true
 		for _, target := range panel.Targets {
 			checkQuery(t, panel.Title, target.Expr, known)
+		}
+	}
+	// The Prometheus Operator renames a label that it sets itself. The chart and the dashboard undo that only for endpoint.
+	for name, labels := range known {
+		for _, taken := range []string{"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region"} {
+			if slices.Contains(labels, taken) {
+				t.Errorf("%s has the label %s, which scrape jobs set", name, taken)
+			}
 		}
 	}
 }
@@ -196,21 +177,23 @@ func checkTested(t *testing.T, alerts []string) {
 			} `yaml:"alert_rule_test"`
 		} `yaml:"tests"`
 	}
-	if err := yaml.Unmarshal(read(t, "../../../deploy/prometheus/rules_test.yaml"), &file); err != nil {
-		t.Fatal(err)
-	}
 	fired := make(map[string]int)
-	for _, test := range file.Tests {
-		for _, c := range test.Cases {
-			fired[c.Alert] += len(c.Firing)
-			if !slices.Contains(alerts, c.Alert) {
-				t.Errorf("rules_test.yaml names %s, which is no alert", c.Alert)
+	for _, name := range ruleTests(t) {
+		if err := yaml.Unmarshal(read(t, name), &file); err != nil {
+			t.Fatal(err)
+		}
+		for _, test := range file.Tests {
+			for _, c := range test.Cases {
+				fired[c.Alert] += len(c.Firing)
+				if !slices.Contains(alerts, c.Alert) {
+					t.Errorf("%s names %s, which is no alert", name, c.Alert)
+				}
 			}
 		}
 	}
 	for _, alert := range alerts {
 		if fired[alert] == 0 {
-			t.Errorf("rules_test.yaml has no case in which %s fires", alert)
+			t.Errorf("there is no test case in which %s fires", alert)
 		}
 	}
 }

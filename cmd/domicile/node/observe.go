@@ -35,7 +35,7 @@ func observe(ctx context.Context, cfg config.Config, export telemetry.Settings, 
 		return nil, fmt.Errorf("log.level: %w", err)
 	}
 	o.output = telemetry.NewBufferedWriter(os.Stderr, telemetry.WriterConfig{})
-	o.registry.MustRegister(telemetry.DroppedLines(o.output))
+	o.registry.MustRegister(telemetry.DroppedLines(o.output), telemetry.ClusterInfo(identity.Cluster))
 	o.logger = telemetry.NewLogger(o.output, o.level, cfg.Log.Format).With("region", identity.Region, "node", identity.Node)
 	local := o.logger
 	o.source = telemetry.Source{

@@ -2,7 +2,7 @@ package node
 
 import (
 	"errors"
-	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -10,12 +10,11 @@ import (
 
 // The alerts fire for what they name, and for nothing else.
 func TestField_surroundings17_alertsNameTheirCause(t *testing.T) {
-	out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", "../../../deploy/prometheus/rules_test.yaml").CombinedOutput()
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Fatal("promtool is not installed: run make promtool")
-	}
-	if err != nil {
-		t.Errorf("%v: %s", err, out)
+	for _, file := range ruleTests(t) {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			runPromtool(t, file)
+		})
 	}
 }
 

@@ -1,0 +1,31 @@
+# Alerts that take hours. Region eu comes close, and must raise none.
+rule_files: [rules.yaml]
+evaluation_interval: 5m
+tests:
+  - name: backups stop
+    interval: 1m
+    input_series:
+      - {series: 'domicile_cluster_last_backup_timestamp_seconds{region="us"}', values: "0x200"}
+      - {series: 'domicile_cluster_last_backup_timestamp_seconds{region="eu"}', values: "0x59 3600x59 7200x59 10800x59"}
+      - {series: 'domicile_backup_proven_timestamp_seconds{region="us", instance="leader"}', values: "0x200"}
+      - {series: 'domicile_backup_proven_timestamp_seconds{region="eu", instance="leader"}', values: "0x59 3600x59 7200x59 10800x59"}
+      - {series: 'domicile_backup_proven_timestamp_seconds{region="eu", instance="follower"}', values: "0x200"}
+    alert_rule_test:
+      - {eval_time: 2h55m, alertname: DomicileBackupMissing}
+      - {eval_time: 3h5m, alertname: DomicileBackupMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Region us had no backup for three hours, or none at all.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule"}}]}
+      - {eval_time: 2h55m, alertname: DomicileBackupNotProven}
+      - {eval_time: 3h5m, alertname: DomicileBackupNotProven, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "Region us has not proven a scheduled backup for three hours.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule"}}]}
+
+  - name: an hourly job fails every time
+    interval: 1m
+    input_series:
+      - {series: 'domicile_duty_runs_total{region="us", duty="secret reminders", outcome="failed"}', values: "1x59 2x59 3x59"}
+    alert_rule_test:
+      - {eval_time: 90m, alertname: DomicileDutyFails}
+      - {eval_time: 150m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: secret reminders},
+          exp_annotations: {summary: 'The leader of region us fails at its job "secret reminders"; its log says why.',
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
