@@ -147,8 +147,13 @@ chart chart-check helm kubernetes: export PATH := $(PATH):$(CURDIR)/bin/helm/bin
 chart-check: helm ## lint the Helm chart and render its variants
 	test/chart/check.sh
 
+.PHONY: chart-files
+chart-files: ## copy the alerts and the dashboard into the chart, where Flux would drop symbolic links
+	cp deploy/prometheus/rules.yaml deploy/chart/files/rules.yaml
+	cp deploy/grafana/domicile.json deploy/chart/files/dashboard.json
+
 .PHONY: chart
-chart: build helm kubernetes etcd ## install the chart on a real API server, run its pods as processes, and scale the region under load
+chart: build helm kubernetes etcd ## install the chart on a real API server, run its pods as processes, scale the region under load, and restore it
 	$(GO) run ./test/chart -binary $(BIN)
 
 .PHONY: helm
@@ -157,10 +162,10 @@ helm: ## install Helm into bin/ where it is missing; without micromamba it is bu
 	  GOBIN=$(CURDIR)/bin/helm/bin $(GO) install helm.sh/helm/v4/cmd/helm@v4.2.0
 
 .PHONY: kubernetes
-kubernetes: ## install Kubernetes' API server and controllers into bin/ where they are missing (needs micromamba)
-	@{ command -v kube-apiserver && command -v kube-controller-manager; } >/dev/null || \
-	  micromamba create -y -q -p $(CURDIR)/bin/kubernetes -c conda-forge kubernetes-server=1.34 || \
-	  { echo "put kube-apiserver and kube-controller-manager, or micromamba, into PATH"; exit 1; }
+kubernetes: ## install Kubernetes' API server, controllers and kubectl into bin/ where they are missing (needs micromamba)
+	@{ command -v kube-apiserver && command -v kube-controller-manager && command -v kubectl; } >/dev/null || \
+	  micromamba create -y -q -p $(CURDIR)/bin/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 || \
+	  { echo "put kube-apiserver, kube-controller-manager and kubectl, or micromamba, into PATH"; exit 1; }
 
 .PHONY: simulate
 simulate: build ## each provider's dialect with 10,000 users and 500 groups while leaders are killed (about 7 minutes)

@@ -2,4 +2,7 @@ apiVersion: v2
 name: domicile
 description: One region of Domicile
 type: application
-version: 0.1.0
+version: 0.2.0
+appVersion: v0.13
+# The StatefulSet's persistentVolumeClaimRetentionPolicy is unknown before 1.23.
+kubeVersion: ">=1.23.0-0"

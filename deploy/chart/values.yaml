@@ -11,6 +11,16 @@ replicas: 3
 # data_dir, peer and the paths of keys. ${NODE} is the pod's name. A change restarts the pods one at a time.
 config: {}
 
+# What a hook checks with the new image before any pod changes. config: the configuration. files: also every file that it names,
+# with the mounts, service account and init containers of a node, which must all exist before the release. none: no hook.
+check: config
+
+# Set one of these, with replicas: 0, to restore the region. Follow the steps in docs/kubernetes.md.
+restore:
+  from: ""                          # a backup in config.backup.to: its name, a time, or latest
+  file: ""                          # the path of a backup in extraVolumeMounts
+  survivor: ""                      # the pod whose volume is left, such as us-1
+
 # Your Secret with ca.pem, keyring.json, operator-token, and NODE.pem and NODE.key of seven nodes. Default: RELEASE-keys.
 keysSecret: ""
 
@@ -33,6 +43,7 @@ storage:
   size: 20Gi
   className: ""
 
+# GOMEMLIMIT is 95 % of the memory limit, unless extraEnv sets it.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 4Gi}
@@ -41,9 +52,27 @@ resources:
 spreadOver: topology.kubernetes.io/zone
 nodeSelector: {}
 tolerations: []
+affinity: {}                        # Jobs get only its nodeAffinity
 priorityClassName: ""
+podLabels: {}
 podAnnotations: {}
 serviceAccountName: ""
+automountServiceAccountToken: false # for a keyring_command that signs in with it
+initContainers: []                  # complete containers; they can mount extraVolumes
+
+# Of all pods, and of the chart's own containers. null removes a field: OpenShift assigns runAsUser, runAsGroup and fsGroup itself.
+# Keys are readable only through fsGroup.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 
 # For what config refers to: variables, a mail password, a logo, a directory for backups. Secrets need defaultMode: 0440.
 extraEnv: []
@@ -62,3 +91,5 @@ monitoring:
   rules: false
   dashboard: false                  # a ConfigMap for Grafana's sidecar
   labels: {}                        # by which your Prometheus selects them
+  clusterName: ""                   # names this cluster in alerts, in place of its id
+  manualURL: ""                     # where you publish the folder docs, for the alerts' runbook links

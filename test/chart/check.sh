@@ -6,11 +6,10 @@ chart=../../../deploy/chart
 export KUBECONFIG=/dev/null
 
 fail() { echo "chart: $*" >&2; exit 1; }
-# Helm remarks on the links to the dashboard and the rules at every run.
-run() { helm "$@" --kube-version 1.34.0 -f least.yaml 2>&1 | sed '/found symbolic link/d'; }
+run() { helm "$@" --kube-version 1.34.0 -f least.yaml 2>&1; }
 render() { run template us $chart "$@"; }
 has() { [[ $(render "${@:2}") == *"$1"* ]] || fail "${*:2} does not render: $1"; }
-lacks() { [[ $(render "${@:2}") != *"$1"* ]] || fail "${*:2} renders: $1"; }
+lacks() { said=$(render "${@:2}") && [[ $said != *"$1"* ]] || fail "${*:2} fails, or renders: $1"; }
 refuses() { ! said=$(render --set "$2") && [[ $said == *"$1"* ]] || fail "$2 is not refused with: $1"; }
 sized() { render --no-hooks -f "$1" --set replicas="$2" | grep -vx "  replicas: $2"; }
 
@@ -29,6 +28,60 @@ has 'domicile://c1/us/node/us-6' -f operators.yaml
 lacks keyring.json -f operators.yaml
 lacks '[{port: 9080}]' -f operators.yaml
 lacks NetworkPolicy --set networkPolicy.enabled=false
+
+restoring=(--set replicas=0,restore.from=latest)
+
+# Monitoring works under the Prometheus Operator.
+has 'sourceLabels: [exported_endpoint]' -f operators.yaml
+lacks 'targetLabel: domicile_cluster' -f operators.yaml
+has 'targetLabel: domicile_cluster, replacement: "a"' -f operators.yaml --set monitoring.clusterName=a
+has 'runbook_url: https://wiki.example/monitoring.md#' -f operators.yaml --set monitoring.manualURL=https://wiki.example/
+
+# No pod has a fixed user on OpenShift, and the other restrictions stay.
+lacks 65532 -f openshift.yaml "${restoring[@]}"
+has '{"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"' -f openshift.yaml
+has '"readOnlyRootFilesystem":false' --set securityContext.readOnlyRootFilesystem=false
+
+# Values reach the nodes. Jobs are not kept away from them, and labels that select cannot be replaced.
+for wanted in podAntiAffinity '        team: identity' 'automountServiceAccountToken: true'; do
+  has "$wanted" -f full.yaml -s templates/statefulset.yaml
+done
+lacks podAntiAffinity -f full.yaml "${restoring[@]}" -s templates/restore.yaml -s templates/check.yaml -s templates/scale.yaml
+lacks ignored -f full.yaml
+
+# GOMEMLIMIT follows the memory limit, unless there is none or the operator sets it.
+has GOMEMLIMIT
+lacks GOMEMLIMIT --set resources.limits=null
+lacks MEMORY_LIMIT_MIB --set 'extraEnv[0].name=GOMEMLIMIT,extraEnv[0].value=1GiB'
+
+# After --reuse-values, the values that chart 0.1.0 lacked are missing. That changes nothing.
+missing=$(printf '%s=null,' check restore affinity podLabels automountServiceAccountToken initContainers \
+  podSecurityContext securityContext monitoring.clusterName monitoring.manualURL)
+diff <(render -f operators.yaml) <(render -f operators.yaml --set "${missing%,}") || fail "missing values differ from the defaults"
+
+# The default check needs nothing that the same release may create.
+for unwanted in us-keys us-tls serviceAccountName initContainers; do
+  lacks "$unwanted" -f full.yaml -s templates/check.yaml
+done
+has '"optional":true' -s templates/check.yaml --set 'extraEnv[0].name=A,extraEnv[0].valueFrom.secretKeyRef.name=a'
+lacks us-check --set check=none
+
+# A Secret that is mounted whole would give ca.key to the pods.
+said=$(render -f full.yaml --set check=files "${restoring[@]}")
+[[ $(grep -c -- '- secret:' <<<"$said") == $(grep -A2 -- '- secret:' <<<"$said" | grep -c items:) ]] || fail "a Secret is mounted whole"
+
+# A restore needs a stopped region, and never replaces the claim of a survivor.
+lacks us-restore
+has '"--backup=/mnt/us.backup"' --set replicas=0,restore.file=/mnt/us.backup
+has '--from-data=/var/lib/domicile/data' --set replicas=0,restore.survivor=us-0
+lacks 'kind: PersistentVolumeClaim' --set replicas=0,restore.survivor=us-0
+refuses 'needs replicas: 0' restore.from=latest
+refuses 'only one of' replicas=0,restore.from=latest,restore.survivor=us-1
+refuses 'name of a pod' replicas=0,restore.survivor=data-us-1
+
+# A misspelt key fails without a cluster.
+refuses trusted_proxys 'config.trusted_proxys={10.0.0.0/8}'
+refuses acces_key config.backup.s3.acces_key=a
 
 refuses replicas replicas=2
 refuses replicas replicas=9

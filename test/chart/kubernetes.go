@@ -29,7 +29,7 @@ const (
 		--token-auth-file=tokens.csv --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key
 		--service-account-issuer=https://` + apiServer
 	controllersLine = `kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --root-ca-file=apiserver.crt
-		--controllers=statefulset,job,endpointslice,disruption,garbagecollector,pvc-protection,serviceaccount,root-ca-cert-publisher`
+		--controllers=statefulset,job,endpointslice,disruption,garbagecollector,pvc-protection,persistentvolume-binder,serviceaccount,root-ca-cert-publisher`
 
 	kubeconfig = `
 clusters: [{name: test, cluster: {server: "https://%s", certificate-authority: apiserver.crt}}]

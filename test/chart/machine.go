@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"domicile/internal/pause"
@@ -19,12 +20,13 @@ type machine struct {
 	services *services
 	dir      string
 	fail     func(error) // ends the run
+
+	provisioning sync.Mutex
 }
 
 func newMachine(ctx context.Context, kube kubernetes, binary, dir string, fail func(error)) (*machine, error) {
 	m := &machine{kube: kube, services: &services{kube: kube, forwarded: make(map[string]bool)}, dir: dir, fail: fail}
-	image, err := os.ReadFile(binary)
-	return m, errors.Join(err, os.WriteFile(filepath.Join(dir, "image"), image, 0o755),
+	return m, errors.Join(buildImage(ctx, binary, filepath.Join(dir, "image")),
 		kube.post(ctx, "/api/v1/nodes", object{"metadata": object{"name": machineName}}))
 }
 

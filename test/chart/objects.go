@@ -1,12 +1,17 @@
 package main
 
+import (
+	"strconv"
+	"strings"
+)
+
 // The parts of Kubernetes' objects that the run reads.
 
 type object = map[string]any
 
 type metadata struct {
 	Name, UID, DeletionTimestamp string
-	Labels                       map[string]string
+	Labels, Annotations          map[string]string
 }
 
 type pod struct {
@@ -15,7 +20,7 @@ type pod struct {
 		ServiceAccountName, RestartPolicy string
 		TerminationGracePeriodSeconds     int
 		SecurityContext                   struct{ RunAsUser, RunAsGroup, FSGroup int }
-		Containers                        []container
+		InitContainers, Containers        []container
 		Volumes                           []volume
 	}
 }
@@ -30,6 +35,7 @@ type container struct {
 		Name          string
 		ContainerPort int
 	}
+	Resources                                   struct{ Limits struct{ Memory string } }
 	VolumeMounts                                []struct{ Name, MountPath string }
 	StartupProbe, LivenessProbe, ReadinessProbe *probe
 }
@@ -41,12 +47,38 @@ type probe struct {
 
 // field refers to a field of the pod itself.
 type field struct {
-	Path     string
-	FieldRef struct{ FieldPath string }
+	Path             string
+	FieldRef         struct{ FieldPath string }
+	ResourceFieldRef struct{ Resource, Divisor string }
 }
 
 func (f field) of(p pod) string {
+	if key, ok := strings.CutPrefix(f.FieldRef.FieldPath, "metadata.annotations['"); ok {
+		return p.Metadata.Annotations[strings.TrimSuffix(key, "']")]
+	}
+	if f.ResourceFieldRef.Resource == "limits.memory" {
+		return strconv.Itoa(mebibytes(p.Spec.Containers[0].Resources.Limits.Memory) / mebibytes(f.ResourceFieldRef.Divisor))
+	}
 	return map[string]string{"metadata.name": p.Metadata.Name, "metadata.namespace": namespace}[f.FieldRef.FieldPath]
+}
+
+// mebibytes converts a quantity in Mi or Gi.
+func mebibytes(quantity string) int {
+	n, _ := strconv.Atoi(strings.TrimRight(quantity, "MGi"))
+	if strings.HasSuffix(quantity, "Gi") {
+		return n << 10
+	}
+	return n
+}
+
+type claim struct {
+	Metadata metadata
+	Spec     struct {
+		AccessModes                  []string
+		StorageClassName, VolumeName string
+		Resources                    struct{ Requests object }
+	}
+	Status struct{ Phase string }
 }
 
 type volume struct {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -66,24 +68,34 @@ func (p *process) start(ctx context.Context) (*exec.Cmd, error) {
 		return nil, err
 	}
 	p.ip = ip
-	c, user := p.Spec.Containers[0], p.Spec.SecurityContext
+	log := filepath.Join(p.dir, cmp.Or(p.Metadata.Labels["job-name"], p.Metadata.Name)+".log")
+	for _, c := range p.Spec.InitContainers {
+		cmd := p.command(c, network)
+		if err := errors.Join(startLogged(cmd, log), cmd.Wait()); err != nil {
+			return nil, fmt.Errorf("init container: %w", err)
+		}
+	}
+	cmd := p.command(p.Spec.Containers[0], network)
+	return cmd, errors.Join(startLogged(cmd, log), p.report(ctx, "Running", "False"))
+}
+
+// command returns the process of a container. All containers of a pod share the root directory of the first.
+func (p *process) command(c container, network string) *exec.Cmd {
 	enter := []string{"--net=" + network, "--root=" + p.root, "--wd=" + p.root}
-	if os.Getenv(oneUserVariable) == "" {
+	if user := p.Spec.SecurityContext; os.Getenv(oneUserVariable) == "" {
 		enter = append(enter, fmt.Sprint("--setuid=", user.RunAsUser), fmt.Sprint("--setgid=", user.RunAsGroup))
 	}
 	cmd := exec.Command("nsenter", slices.Concat(enter, c.Command, c.Args)...)
 	cmd.Env = []string{"KUBERNETES_SERVICE_HOST=" + apiService, "KUBERNETES_SERVICE_PORT=443"}
+	var earlier []string
 	for _, variable := range c.Env {
+		value := strings.NewReplacer(earlier...).Replace(variable.Value)
 		if variable.ValueFrom != nil {
-			variable.Value = variable.ValueFrom.of(p.pod)
+			value = variable.ValueFrom.of(p.pod)
 		}
-		cmd.Env = append(cmd.Env, variable.Name+"="+variable.Value)
+		cmd.Env, earlier = append(cmd.Env, variable.Name+"="+value), append(earlier, "$("+variable.Name+")", value)
 	}
-	name := p.Metadata.Name
-	if job := p.Metadata.Labels["job-name"]; job != "" {
-		name = job
-	}
-	return cmd, errors.Join(startLogged(cmd, filepath.Join(p.dir, name+".log")), p.report(ctx, "Running", "False"))
+	return cmd
 }
 
 func (p *process) report(ctx context.Context, phase, ready string) error {

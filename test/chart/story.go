@@ -20,31 +20,52 @@ const (
 	upgrade  = "upgrade us deploy/chart --reuse-values --set "
 	nodePods = "pods?labelSelector=app.kubernetes.io/component=node"
 	claims   = "persistentvolumeclaims"
+	volumes  = "/api/v1/persistentvolumes"
+	allPods  = "us-0 us-1 us-2"
 )
 
-// step is a command line of Helm, and what must be true after it.
+// step is a command line of Helm or a section of the manual, and what must be true after it.
 type step struct {
-	name, helm string
-	nodes      int    // pods, which all are ready and vote
-	loaded     bool   // no request may fail meanwhile
-	restarts   string // the pods that are replaced
-	empties    string // the volumes that are replaced
-	refusal    string // what Helm or the hook says, if the step must fail
+	name, helm, manual string
+	before, after      func(*story, context.Context) error
+	nodes              int    // pods, which all are ready and vote
+	loaded             bool   // no request may fail meanwhile
+	restarts           string // the pods that are replaced
+	empties            string // the volumes that are replaced
+	refusal            string // what Helm or a hook says, if the step must fail
 }
 
 var steps = []step{
 	{name: "a Secret with ca.key is refused", helm: install + " --set keysSecret=too-much", refusal: "holds ca.key"},
-	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3},
+	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*story).wantMemoryLimit},
 	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, loaded: true},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
 	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, loaded: true, empties: "data-us-3 data-us-4"},
+	{name: "a wrong value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, refusal: `log.level "loud"`},
+	{name: "a wrong path changes nothing", helm: upgrade + "check=files,config.brand.logo=/typo.svg", nodes: 5, refusal: "open /typo.svg"},
 	{name: "5 → 0", helm: upgrade + "replicas=0"},
 	{name: "0 → 3 is refused", helm: upgrade + "replicas=3", refusal: "start it with 5 replicas"},
 	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
 	{name: "uninstall", helm: "uninstall us"},
 	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
-	{name: "change the configuration", helm: upgrade + "config.log.format=text", nodes: 3, loaded: true, restarts: "us-0 us-1 us-2"},
+	{
+		name: "change the configuration", before: (*story).createBackupClaim,
+		helm: upgrade + "check=files -f test/chart/values/backups.yaml", nodes: 3, loaded: true, restarts: allPods,
+	},
+	{
+		name: "replace a pod, keep its volume", manual: "Replace an excluded pod",
+		nodes: 3, restarts: "us-1", empties: "data-us-1", after: (*story).wantKeptVolume,
+	},
+	{
+		name: "lose all volumes, and restore", before: (*story).loseAllVolumes, manual: "Restore a backup",
+		nodes: 3, restarts: allPods, empties: "data-us-0 data-us-1 data-us-2 data-us-3 data-us-4",
+	},
+	{name: "a restore beside data is refused", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, refusal: "data-us-1 still exists"},
+	{
+		name: "recover from one volume", manual: "Recover from a surviving volume",
+		nodes: 3, restarts: allPods, empties: "data-us-0 data-us-1 data-us-2",
+	},
 }
 
 // story is an operator who takes a region through the steps.
@@ -81,6 +102,9 @@ func (s *story) run(ctx context.Context) error {
 		if err == nil && step.nodes > 0 {
 			err = s.use(ctx, step.nodes)
 		}
+		if err == nil && step.after != nil {
+			err = step.after(s, ctx)
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
@@ -105,18 +129,28 @@ func (s *story) use(ctx context.Context, nodes int) error {
 }
 
 func (s *story) take(ctx context.Context, step step) error {
+	if step.before != nil {
+		if err := step.before(s, ctx); err != nil {
+			return err
+		}
+	}
 	pods, err := s.kube.uids(ctx, nodePods)
 	if err != nil {
 		return err
 	}
-	volumes, err := s.kube.uids(ctx, claims)
+	disks, err := s.kube.uids(ctx, claims)
 	if err != nil {
 		return err
 	}
-	err = execute(ctx, "helm", strings.Fields(step.helm+" --wait")...)
+	if step.manual != "" {
+		err = s.followManual(ctx, step.manual)
+	} else {
+		err = execute(ctx, "helm", strings.Fields(step.helm+" --wait")...)
+	}
 	if step.refusal != "" {
-		hook, _ := os.ReadFile(filepath.Join(s.dir, "us-scale.log")) // none, if no hook has run
-		if err == nil || !strings.Contains(err.Error()+string(hook), step.refusal) {
+		scale, _ := os.ReadFile(filepath.Join(s.dir, "us-scale.log")) // none, if the hook has not run
+		check, _ := os.ReadFile(filepath.Join(s.dir, "us-check.log"))
+		if err == nil || !strings.Contains(err.Error()+string(scale)+string(check), step.refusal) {
 			return errors.Join(fmt.Errorf("it was not refused with %q", step.refusal), err)
 		}
 	} else if err != nil {
@@ -125,7 +159,7 @@ func (s *story) take(ctx context.Context, step step) error {
 	if err := await(ctx, func() error { return s.settled(ctx, step.nodes) }); err != nil {
 		return err
 	}
-	return errors.Join(s.replaced(ctx, nodePods, pods, step.restarts), s.replaced(ctx, claims, volumes, step.empties))
+	return errors.Join(s.replaced(ctx, nodePods, pods, step.restarts), s.replaced(ctx, claims, disks, step.empties))
 }
 
 // settled wants so many pods, endpoints and voters, and no more.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -11,10 +12,9 @@ import (
 	"syscall"
 )
 
-// makeRoot gives the pod the binary and its volumes.
+// makeRoot gives the pod the image and its volumes.
 func (p *process) makeRoot(ctx context.Context) error {
-	bin := filepath.Join(p.root, "usr", "bin")
-	err := errors.Join(os.MkdirAll(bin, 0o755), os.Link(filepath.Join(p.dir, "image"), filepath.Join(bin, "domicile")))
+	err := unpackImage(filepath.Join(p.dir, "image"), p.root)
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
 		i := slices.IndexFunc(p.Spec.Volumes, func(v volume) bool { return v.Name == mount.Name })
 		at := filepath.Join(p.root, mount.MountPath)
@@ -28,12 +28,11 @@ func (p *process) mount(ctx context.Context, v volume, at string) error {
 	case v.EmptyDir != nil:
 		return p.share(at, 0o777)
 	case v.PersistentVolumeClaim != nil:
-		var claim struct{ Metadata metadata }
-		if err := p.kube.get(ctx, core+"/persistentvolumeclaims/"+v.PersistentVolumeClaim.ClaimName, &claim); err != nil {
+		disk, err := p.provision(ctx, v.PersistentVolumeClaim.ClaimName)
+		if err != nil {
 			return err
 		}
-		disk := filepath.Join(p.dir, "volumes", claim.Metadata.UID) // a new claim gets an empty one
-		return errors.Join(os.MkdirAll(disk, 0o700), p.share(disk, 0o770|os.ModeSetgid), syscall.Mount(disk, at, "", syscall.MS_BIND, ""))
+		return errors.Join(p.shareDisk(disk), syscall.Mount(disk, at, "", syscall.MS_BIND, ""))
 	case v.Projected != nil:
 		for _, source := range v.Projected.Sources {
 			files, err := p.project(ctx, source)
@@ -48,6 +47,24 @@ func (p *process) mount(ctx context.Context, v volume, at string) error {
 		return nil
 	}
 	return fmt.Errorf("volume %s is of an unknown kind", v.Name)
+}
+
+// shareDisk gives a volume to the pod's fsGroup, as the policy OnRootMismatch does.
+func (p *process) shareDisk(disk string) error {
+	var root syscall.Stat_t
+	if err := syscall.Stat(disk, &root); err != nil || int(root.Gid) == p.Spec.SecurityContext.FSGroup || os.Getenv(oneUserVariable) != "" {
+		return err
+	}
+	return filepath.Walk(disk, func(file string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return err
+		}
+		mode := info.Mode() | 0o660
+		if info.IsDir() {
+			mode |= 0o110 | os.ModeSetgid
+		}
+		return errors.Join(os.Chown(file, -1, p.Spec.SecurityContext.FSGroup), os.Chmod(file, mode))
+	})
 }
 
 // share leaves a file to root and gives it the pod's fsGroup.

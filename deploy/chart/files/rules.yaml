@@ -1,1 +1,424 @@
-../../prometheus/rules.yaml
+# Alerting rules. They expect the scrape job "domicile" with the label "region". docs/monitoring.md explains each alert.
+# severity: page needs attention at once, ticket can wait until morning.
+#
+# A region may have several clusters. The first two rules find each node's cluster, and the alerts of that group join the result to get
+# the label domicile_cluster. The labels cluster and namespace, if they exist, are those of Kubernetes, where pod names can repeat.
+groups:
+  - name: domicile-region
+    rules:
+      # The scrape job's label comes first, then the id that the node reports. A node that is down keeps its last cluster.
+      - record: domicile:known_node
+        expr: >-
+          topk by (cluster, namespace, region, instance) (1, group by (cluster, namespace, region, instance, domicile_cluster) (
+            up{job="domicile", domicile_cluster!=""}
+            or on (cluster, namespace, region, instance)
+              label_replace(domicile_cluster_info, "domicile_cluster", "$1", "cluster_id", "(.+)")
+            or on (cluster, namespace, region, instance) (
+              domicile:known_node or on (cluster, namespace, region, instance) last_over_time(domicile:known_node[1d])
+            ) and on (cluster, namespace, region, instance) up{job="domicile"}))
+      # Other nodes are older than v0.13, or were never scraped. They belong to the region's only known cluster, unless there are
+      # three more targets than that has members. Otherwise they form a cluster without a name.
+      - record: domicile:node
+        expr: >-
+          domicile:known_node
+          or on (cluster, namespace, region, instance)
+            group by (cluster, namespace, region, instance) (up{job="domicile"})
+            * on (region) group_left (domicile_cluster) (
+              group by (region, domicile_cluster) (domicile:known_node)
+              and on (region) count by (region) (group by (region, domicile_cluster) (domicile:known_node)) == 1
+              unless on (region) count by (region) (up{job="domicile"})
+                - max by (region) (domicile_cluster_voters + domicile_cluster_nonvoters) >= 3)
+          or on (cluster, namespace, region, instance) group by (cluster, namespace, region, instance) (up{job="domicile"})
+          or on (cluster, namespace, region, instance) group by (cluster, namespace, region, instance) ({__name__=~"domicile_.+"})
+      - alert: DomicileNoLeader
+        # Each node says whether it knows a leader, so the leader itself need not be scraped.
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_has_leader
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} has no leader, so it takes no writes.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#no-leader
+      - alert: DomicileMajorityNotReady
+        expr: >-
+          avg by (region, domicile_cluster) (domicile_cluster_ready
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) < 0.5
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: Most nodes of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} serve nobody.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready
+      - alert: DomicileNothingScraped
+        # The second part is for a cluster whose targets are gone, as on Kubernetes when it has no pods.
+        expr: >-
+          max by (region, domicile_cluster) (up{job="domicile"}
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 0
+          or group by (region, domicile_cluster) (last_over_time(domicile:node{domicile_cluster!=""}[1d])
+            unless on (cluster, namespace, region, instance) domicile:node)
+            unless on (region, domicile_cluster) domicile:node
+          or absent(up{job="domicile"})
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: No node{{ with $labels.region }} of region {{ . }}{{ end }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} can be scraped, so nobody knows how it is.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileDisksFull
+        # A full leader hands over within seconds if any node has room. There is no "for", so that this pages within a minute.
+        expr: >-
+          min by (region, domicile_cluster) ((domicile_storage_disk_free_bytes < bool domicile_storage_disk_limit_bytes)
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+          or max by (region, domicile_cluster) (((domicile_storage_disk_free_bytes < bool domicile_storage_disk_limit_bytes)
+            and domicile_cluster_is_leader == 1)
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+        labels: {severity: page}
+        annotations:
+          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} refuses writes, because its disks are full.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#disk-full
+      - alert: DomicileDataDisputed
+        # This state and the next one also occur for a moment while a slow voter has not responded.
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_divergence{state="disputed"}
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: The nodes of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} hold different data, and writes are stopped until you choose a version.
+          runbook_url: file:///usr/share/doc/domicile/docs/divergence.md#choose-a-version
+      - alert: DomicileDataMismatched
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_divergence{state="mismatched"}
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: The nodes of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} hold different data, so responses may depend on the node.
+          runbook_url: file:///usr/share/doc/domicile/docs/divergence.md#choose-a-version
+      - record: domicile:compared_timestamp_seconds:max
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_compared_timestamp_seconds
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
+      - alert: DomicileNotCompared
+        # A restart resets the metric to 0, so this looks back. A cluster without any comparison must be two days old.
+        expr: >-
+          time() - max_over_time(domicile:compared_timestamp_seconds:max[2d]) > 2 * 86400
+          and domicile:compared_timestamp_seconds:max
+          and (domicile:compared_timestamp_seconds:max > 0 or last_over_time(domicile:compared_timestamp_seconds:max[1d] offset 2d))
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: The nodes of region {{ $labels.region }} have not completed a comparison of their data for two days.
+          runbook_url: file:///usr/share/doc/domicile/docs/divergence.md#when-nodes-hold-different-data
+      - alert: DomicileQuiet
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_quiet
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: Region {{ $labels.region }} was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end.
+          runbook_url: file:///usr/share/doc/domicile/docs/backup.md#quiet-mode
+      - alert: DomicileOrganizationFrozen
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_frozen_organizations
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: An organization in region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} takes no writes or sign-ins, because its move was not finished.
+          runbook_url: file:///usr/share/doc/domicile/docs/move.md#if-a-move-is-interrupted
+      - alert: DomicileVoterMissing
+        # At most seven nodes have votes; from the eighth on they stay learners.
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_voters
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
+          < clamp_max(count by (region, domicile_cluster) (up{job="domicile"}
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node), 7)
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: Region {{ $labels.region }} has {{ $value }} voters, fewer than nodes that are scraped.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileLearnerStuck
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_nonvoters
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+          and max by (region, domicile_cluster) (domicile_cluster_voters
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) < 7
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: A node of region {{ $labels.region }} does not catch up, so it gets no vote.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileNodeLags
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_seq
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
+          - min by (region, domicile_cluster) (domicile_cluster_seq
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
+          > 1000 + 60 * max by (region, domicile_cluster) (deriv(domicile_cluster_seq[5m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: A node of region {{ $labels.region }} is more than a minute of writes behind.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileBackupMissing
+        expr: >-
+          time() - max by (region, domicile_cluster) (domicile_cluster_last_backup_timestamp_seconds
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 2 * 3600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: Region {{ $labels.region }} had no backup for three hours, or none at all.
+          runbook_url: file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule
+      - alert: DomicileBackupNotProven
+        expr: >-
+          time() - max by (region, domicile_cluster) (domicile_backup_proven_timestamp_seconds
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 2 * 3600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: Region {{ $labels.region }} has not proven a scheduled backup for three hours.
+          runbook_url: file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule
+      - alert: DomicileBackupBlocked
+        expr: >-
+          max by (region, domicile_cluster) (domicile_backup_blocked
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} neither takes nor deletes backups, and may have been started empty after a loss of all disks.
+          runbook_url: file:///usr/share/doc/domicile/docs/backup.md#after-all-disks-are-lost
+      - alert: DomicileSlowWrites
+        expr: >-
+          histogram_quantile(0.99, sum by (region, domicile_cluster, le) (rate(domicile_cluster_propose_seconds_bucket[5m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)) > 0.5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: Writes in region {{ $labels.region }} take {{ $value | humanizeDuration }} at the 99th percentile.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileFailingRequests
+        expr: >-
+          sum by (region, domicile_cluster) (rate(domicile_http_requests_total{status="5xx"}[5m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
+          / sum by (region, domicile_cluster) (rate(domicile_http_requests_total[5m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0.01
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests in region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} fail."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileSignInFault
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_signins_total{outcome="internal"}[15m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+          or sum by (region, domicile_cluster) (increase(domicile_local_signins_total{outcome="internal"}[15m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: Sign-ins in region {{ $labels.region }} failed on our side; the log has their references.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileProviderMoved
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_oidc_endpoints_moved_total[1h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An identity provider of region {{ $labels.region }} says that its endpoints are on other hosts now; client secrets go there. See domicile provider list.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileClientSecretRefused
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_signins_total{outcome="client_secret_refused"}[1h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An identity provider refuses our client secret; the log of region {{ $labels.region }} names the connection.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileDutyFails
+        # The second half is for jobs that run too seldom to fail three times in half an hour.
+        expr: >-
+          round(sum by (region, domicile_cluster, duty) (increase(domicile_duty_runs_total{outcome="failed"}[30m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)) > 2
+          or (round(sum by (region, domicile_cluster, duty) (increase(domicile_duty_runs_total{outcome="failed"}[3h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)) > 1
+          unless sum by (region, domicile_cluster, duty) (increase(domicile_duty_runs_total{outcome="ok"}[3h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0)
+        labels: {severity: ticket}
+        annotations:
+          summary: The leader of region {{ $labels.region }} fails at its job "{{ $labels.duty }}"; its log says why.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileLogoutsWait
+        expr: >-
+          max by (region, domicile_cluster) (domicile_errand_oldest_seconds{kind="logout"}
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 600
+        labels: {severity: ticket}
+        annotations:
+          summary: An application of region {{ $labels.region }} has not taken a logout for {{ $value | humanizeDuration }}; the leader's log names it.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileMailsWait
+        expr: >-
+          max by (region, domicile_cluster) (domicile_errand_oldest_seconds{kind!="logout"}
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 4 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: A mail of region {{ $labels.region }} has been waiting for {{ $value | humanizeDuration }}; after two days it is dropped.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileWebhookRefuses
+        expr: >-
+          max by (region, domicile_cluster, webhook) (domicile_webhook_refused_seconds
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 900
+        labels: {severity: ticket}
+        annotations:
+          summary: Webhook {{ $labels.webhook }} of region {{ $labels.region }} has refused its next event for {{ $value | humanizeDuration }}; domicile webhook get shows its answers.
+          runbook_url: file:///usr/share/doc/domicile/docs/events.md#webhooks
+      - alert: DomicileErrandsPileUp
+        expr: >-
+          max by (region, domicile_cluster, kind) (domicile_errands_waiting
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 10000
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} outbox messages ({{ $labels.kind }}) of region {{ $labels.region }} wait; from 100,000 on the oldest are dropped."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileMailsFail
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_mails_total{outcome="failed"}[1h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: The mail server of region {{ $labels.region }} takes no mails; the leader's log says why.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileMailsRefused
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_mails_total{outcome="refused"}[1h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: The mail server of region {{ $labels.region }} refuses an address; the leader's log names the organization.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileDomainLost
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_errands_total{kind="domain_lost",outcome=~"delivered|given_up|not_sent"}[1h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An organization of region {{ $labels.region }} lost a domain, so people in it cannot be led to their identity provider.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileClientSecretExpires
+        expr: >-
+          min by (region, domicile_cluster, connection) (domicile_oidc_client_secret_expires_in_seconds
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: The client secret of connection {{ $labels.connection }} in region {{ $labels.region }} expires in {{ $value | humanizeDuration }}.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicilePreviousSecretUsed
+        expr: >-
+          sum by (region, domicile_cluster) (increase(domicile_oidc_previous_secret_total[1h])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An identity provider takes the previous client secret only; the log of region {{ $labels.region }} names the connection.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+
+  - name: domicile-node
+    rules:
+      - alert: DomicileNodeDown
+        expr: up{job="domicile"} == 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is down; the next loss of three stops the writes of the region."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#a-node-stays-down
+      - alert: DomicileNodeNotReady
+        expr: domicile_cluster_ready == 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} serves nobody; its /readyz says why."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready
+      - alert: DomicileNodeExcluded
+        expr: domicile_cluster_divergence{state="excluded"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} holds other data than the majority, and serves nothing until it is replaced."
+          runbook_url: file:///usr/share/doc/domicile/docs/divergence.md#replace-an-excluded-node
+      - alert: DomicileLeaderUnstable
+        # increase extrapolates: without round, the three changes of a rolling restart count as a little more than three.
+        expr: round(increase(domicile_cluster_leader_changes_total[10m])) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} saw {{ $value }} leaders in ten minutes: network, disk, or starved of CPU."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileDiskNearlyFull
+        expr: domicile_storage_disk_free_bytes < 2 * domicile_storage_disk_limit_bytes
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left; writes stop at half of that or later."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#disk-full
+      - alert: DomicileMemoryNearlyFull
+        expr: process_resident_memory_bytes{job="domicile"} > 0.8 * (domicile_memory_limit_bytes > 0)
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, over 80 % of what it may; beyond it the system ends the node."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileSlowDisk
+        expr: histogram_quantile(0.99, sum by (cluster, namespace, region, instance, le) (rate(domicile_storage_append_seconds_bucket[5m]))) > 0.05
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} appends to its log in {{ $value | humanizeDuration }} at the 99th percentile."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileDiskHangs
+        expr: increase(domicile_storage_slow_calls_total[10m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: The disk of {{ $labels.instance }} hangs for seconds.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileDiskStalled
+        expr: increase(domicile_storage_stalls_total[1h]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} gave up on its disk."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75
+      - alert: DomicileQueueFull
+        expr: increase(domicile_cluster_queue_full_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} refused writes: more came than the region takes."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileClockSkew
+        expr: abs(domicile_cluster_clock_offset_seconds) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The clock of {{ $labels.instance }} and the leader's differ by {{ $value | humanizeDuration }}.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#clock-skew
+      - alert: DomicileCertificateEnds
+        expr: domicile_cluster_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+          runbook_url: file:///usr/share/doc/domicile/docs/operations.md#renew-a-node-certificate
+      - alert: DomicilePublicCertificateEnds
+        expr: domicile_public_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: The public certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}; a negative time is since when browsers refuse it.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicilePeersRefused
+        expr: increase(domicile_cluster_refused_peers_total[10m]) > 5
+        labels: {severity: ticket}
+        annotations:
+          summary: Somebody knocks at {{ $labels.instance }} with a certificate of another region, cluster or node.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileLogLinesLost
+        expr: increase(domicile_log_lines_dropped_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: The program that reads the log of {{ $labels.instance }} is too slow, and lines are lost.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts

@@ -25,29 +25,18 @@ labels:
 {{- end }}
 {{- end }}
 
-{{/* What the pods of nodes and of the hook have in common. */}}
-{{- define "domicile.pod" -}}
-enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-{{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-{{- if $value }}
-{{ $key }}: {{ toJson $value }}
-{{- end }}
-{{- end }}
+{{/* The labels of a pod, given as (list $ COMPONENT). The chart's own win, because they select. */}}
+{{- define "domicile.podLabels" -}}
+{{ merge (include "domicile.labels" . | fromYaml) ((first .).Values.podLabels | default dict) | toYaml }}
 {{- end }}
 
-{{- define "domicile.container" -}}
-image: {{ .Values.image | quote }}
-command: [/usr/bin/domicile]
-terminationMessagePolicy: FallbackToLogsOnError
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+{{- define "domicile.hookResources" -}}
+resources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {memory: 256Mi}
+{{- end }}
+
+{{/* A file of the chart, given as (list $ NAME). Helm would render a missing one as empty. */}}
+{{- define "domicile.file" -}}
+{{ (first .).Files.Get (last .) | required (printf "the chart lacks %s" (last .)) }}
 {{- end }}

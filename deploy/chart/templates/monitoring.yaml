@@ -21,6 +21,12 @@ spec:
         - {targetLabel: job, replacement: domicile}
         - {targetLabel: region, replacement: {{ quote .Values.config.region }}}
         - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+        {{- with .Values.monitoring.clusterName }}
+        - {targetLabel: domicile_cluster, replacement: {{ quote . }}}
+        {{- end }}
+      # The Operator sets a label endpoint, so Prometheus renames ours. This restores it, and keeps the other name too.
+      metricRelabelings:
+        - {targetLabel: endpoint, sourceLabels: [exported_endpoint], regex: (.+)}
 {{- end }}
 {{- if .Values.monitoring.rules }}
 ---
@@ -29,7 +35,9 @@ kind: PrometheusRule
 metadata:
   {{- include "domicile.monitoring" . | nindent 2 }}
 spec:
-  {{- .Files.Get "files/rules.yaml" | nindent 2 }}
+  {{- $installed := "file:///usr/share/doc/domicile/docs" }}
+  {{- $manual := .Values.monitoring.manualURL | default $installed | trimSuffix "/" }}
+  {{- include "domicile.file" (list . "files/rules.yaml") | replace $installed $manual | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---
@@ -40,5 +48,5 @@ metadata:
     grafana_dashboard: "1"
 data:
   domicile.json: |
-    {{- .Files.Get "files/dashboard.json" | nindent 4 }}
+    {{- include "domicile.file" (list . "files/dashboard.json") | nindent 4 }}
 {{- end }}

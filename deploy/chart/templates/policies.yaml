@@ -19,6 +19,10 @@ spec:
     - ports: [{port: 7946}]
       from:
         - podSelector: {{ $nodes }}
+        # A restore asks the seeds whether they still run with data.
+        - podSelector:
+            matchLabels:
+              {{- include "domicile.labels" (list . "restore") | nindent 14 }}
     - ports: [{port: 8443}]
       {{- with .Values.networkPolicy.publicFrom }}
       from:

@@ -57,14 +57,14 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "domicile.labels" (list . "scale") | nindent 8 }}
+        {{- include "domicile.podLabels" (list . "scale") | nindent 8 }}
     spec:
-      {{- include "domicile.pod" . | nindent 6 }}
+      {{- include "domicile.jobPod" . | nindent 6 }}
       serviceAccountName: {{ .Release.Name }}-scale
-      restartPolicy: Never
       containers:
         - name: scale
           {{- include "domicile.container" . | nindent 10 }}
+          command: [/usr/bin/domicile]
           args:
             - member
             - scale
@@ -78,9 +78,7 @@ spec:
             # Trusts the nodes' own certificate, whoever issued it.
             - {name: SSL_CERT_FILE, value: /etc/domicile/public.pem}
           {{- end }}
-          resources:
-            requests: {cpu: 50m, memory: 64Mi}
-            limits: {memory: 256Mi}
+          {{- include "domicile.hookResources" . | nindent 10 }}
           volumeMounts:
             - {name: etc, mountPath: /etc/domicile, readOnly: true}
       volumes:

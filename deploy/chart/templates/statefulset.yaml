@@ -14,15 +14,13 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations:
-        {{- merge (dict "checksum/config" (include "domicile.config" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+      {{- include "domicile.nodeMetadata" (list . "node") | nindent 6 }}
     spec:
       {{- include "domicile.pod" . | nindent 6 }}
-      {{- with .Values.serviceAccountName }}
-      serviceAccountName: {{ quote . }}
+      {{- include "domicile.nodePod" . | nindent 6 }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
       {{- end }}
-      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
         - topologyKey: {{ .Values.spreadOver }}
@@ -38,14 +36,13 @@ spec:
       containers:
         - name: domicile
           {{- include "domicile.container" . | nindent 10 }}
+          command: [/usr/bin/domicile]
           args: [serve, --config, /etc/domicile/domicile.yaml]
           env:
             - name: NODE
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            {{- range .Values.extraEnv }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- include "domicile.nodeEnv" . | nindent 12 }}
           ports:
             - {name: public, containerPort: 8443}
             - {name: peer, containerPort: 7946}
@@ -67,53 +64,11 @@ spec:
             failureThreshold: 2
           resources: {{ toJson .Values.resources }}
           volumeMounts:
-            - {name: etc, mountPath: /etc/domicile, readOnly: true}
-            - {name: data, mountPath: /var/lib/domicile}
-            {{- range .Values.extraVolumeMounts }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- include "domicile.nodeMounts" . | nindent 12 }}
       volumes:
-        - name: etc
-          projected:
-            # 0440: a node refuses keys that everybody can read.
-            defaultMode: 288
-            sources:
-              - configMap: {name: {{ .Release.Name }}-config}
-              - secret:
-                  name: {{ include "domicile.keysSecret" . }}
-                  items:
-                    - {key: ca.pem, path: ca.pem}
-                    - {key: operator-token, path: operator-token}
-                    {{- if not .Values.config.keyring_command }}
-                    - {key: keyring.json, path: keyring.json}
-                    {{- end }}
-              # All seven, so that scaling changes no pod.
-              {{- range until 7 }}
-              {{- $node := printf "%s-%d" $.Release.Name . }}
-              - secret:
-                  {{- if $.Values.certManager.enabled }}
-                  name: {{ $node }}-peer
-                  items: [{key: tls.crt, path: {{ $node }}.pem}, {key: tls.key, path: {{ $node }}.key}]
-                  {{- else }}
-                  name: {{ include "domicile.keysSecret" $ }}
-                  items: [{key: {{ $node }}.pem, path: {{ $node }}.pem}, {key: {{ $node }}.key, path: {{ $node }}.key}]
-                  {{- end }}
-              {{- end }}
-              {{- with .Values.tlsSecret }}
-              - secret:
-                  name: {{ . }}
-                  items: [{key: tls.crt, path: public.pem}, {key: tls.key, path: public.key}]
-              {{- end }}
-        {{- range .Values.extraVolumes }}
-        - {{ toJson . }}
-        {{- end }}
+        {{- include "domicile.nodeVolumes" . | nindent 8 }}
   volumeClaimTemplates:
     # domicile member scale knows this name.
     - metadata: {name: data}
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources:
-          requests: {storage: {{ .Values.storage.size }}}
+        {{- include "domicile.claim" . | nindent 8 }}

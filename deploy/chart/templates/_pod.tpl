@@ -1,0 +1,145 @@
+{{/*
+Parts of pods. helm upgrade --reuse-values ignores this chart's values.yaml, so every value that an earlier chart lacked may be
+missing. The security contexts repeat their defaults for that reason.
+*/}}
+
+{{/* A security context, given as (list $ KEY DEFAULT). A null removes a field. */}}
+{{- define "domicile.securityContext" -}}
+{{- $values := (first .).Values }}
+{{- $given := get $values (index . 1) }}
+{{- $context := dict }}
+{{- range $key, $value := kindIs "map" $given | ternary $given (last . | fromYaml) }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $context $key $value }}{{ end }}
+{{- end -}}
+securityContext: {{ toJson $context }}
+{{- end }}
+
+{{/* What all pods have in common. */}}
+{{- define "domicile.pod" -}}
+enableServiceLinks: false
+{{ include "domicile.securityContext" (list . "podSecurityContext" `{
+  runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch,
+  seccompProfile: {type: RuntimeDefault}}`) }}
+{{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* What all containers have in common. */}}
+{{- define "domicile.container" -}}
+image: {{ .Values.image | quote }}
+terminationMessagePolicy: FallbackToLogsOnError
+{{ include "domicile.securityContext" (list . "securityContext" `{
+  allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}`) }}
+{{- end }}
+
+{{/* The pod of a Job. It has no affinity to other pods: a rule that keeps nodes apart could leave no machine for it. */}}
+{{- define "domicile.jobPod" -}}
+{{ include "domicile.pod" . }}
+restartPolicy: Never
+{{- with get (.Values.affinity | default dict) "nodeAffinity" }}
+affinity: {nodeAffinity: {{ toJson . }}}
+{{- end }}
+{{- end }}
+
+{{/*
+The remaining parts are for pods that read a node's configuration and files.
+
+The configuration is an annotation of the pod, given as (list $ COMPONENT). A ConfigMap would also change under the pods that an
+upgrade has not reached, and they would load it when their container restarts.
+*/}}
+{{- define "domicile.nodeMetadata" -}}
+{{- $root := first . -}}
+labels:
+  {{- include "domicile.podLabels" . | nindent 2 }}
+annotations:
+  {{- merge (dict "domicile/config" (include "domicile.config" $root)) $root.Values.podAnnotations | toYaml | nindent 2 }}
+{{- end }}
+
+{{- define "domicile.configFile" -}}
+downwardAPI:
+  items: [{path: domicile.yaml, fieldRef: {fieldPath: "metadata.annotations['domicile/config']"}}]
+{{- end }}
+
+{{- define "domicile.nodePod" -}}
+automountServiceAccountToken: {{ .Values.automountServiceAccountToken | default false }}
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .Values.initContainers }}
+initContainers: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The variables after NODE. */}}
+{{- define "domicile.nodeEnv" -}}
+{{- $own := false }}
+{{- range .Values.extraEnv }}{{ $own = or $own (eq .name "GOMEMLIMIT") }}{{ end }}
+{{- if and (not $own) (get (get (.Values.resources | default dict) "limits" | default dict) "memory") }}
+# A million bytes for each MiB is 95 % of the limit. The rest is for memory that Go does not count.
+- name: MEMORY_LIMIT_MIB
+  valueFrom:
+    resourceFieldRef: {resource: limits.memory, divisor: 1Mi}
+- {name: GOMEMLIMIT, value: "$(MEMORY_LIMIT_MIB)000000"}
+{{- end }}
+{{- range .Values.extraEnv }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "domicile.nodeMounts" -}}
+- {name: etc, mountPath: /etc/domicile, readOnly: true}
+- {name: data, mountPath: /var/lib/domicile}
+{{- range .Values.extraVolumeMounts }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* All volumes but data. Secrets are projected key by key, so that no pod ever gets ca.key. */}}
+{{- define "domicile.nodeVolumes" -}}
+- name: etc
+  projected:
+    # 0440: a node refuses keys that everybody can read.
+    defaultMode: 288
+    sources:
+      - {{ include "domicile.configFile" . | indent 8 | trim }}
+      - secret:
+          name: {{ include "domicile.keysSecret" . }}
+          items:
+            - {key: ca.pem, path: ca.pem}
+            - {key: operator-token, path: operator-token}
+            {{- if not .Values.config.keyring_command }}
+            - {key: keyring.json, path: keyring.json}
+            {{- end }}
+      # All seven, so that scaling changes no pod.
+      {{- range until 7 }}
+      {{- $node := printf "%s-%d" $.Release.Name . }}
+      - secret:
+          {{- if $.Values.certManager.enabled }}
+          name: {{ $node }}-peer
+          items: [{key: tls.crt, path: {{ $node }}.pem}, {key: tls.key, path: {{ $node }}.key}]
+          {{- else }}
+          name: {{ include "domicile.keysSecret" $ }}
+          items: [{key: {{ $node }}.pem, path: {{ $node }}.pem}, {key: {{ $node }}.key, path: {{ $node }}.key}]
+          {{- end }}
+      {{- end }}
+      {{- with .Values.tlsSecret }}
+      - secret:
+          name: {{ . }}
+          items: [{key: tls.crt, path: public.pem}, {key: tls.key, path: public.key}]
+      {{- end }}
+{{- range .Values.extraVolumes }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "domicile.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: {storage: {{ .Values.storage.size }}}
+{{- end }}

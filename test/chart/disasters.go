@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"domicile/test/region"
+)
+
+// createBackupClaim creates the shared volume that values/backups.yaml names.
+func (s *story) createBackupClaim(ctx context.Context) error {
+	return s.kube.post(ctx, core+"/"+claims, object{"metadata": object{"name": "backups"}, "spec": object{
+		"accessModes": []string{"ReadWriteMany"}, "resources": object{"requests": object{"storage": "1Gi"}},
+	}})
+}
+
+// loseAllVolumes takes a backup, deletes all volumes, and waits until the new pods have refused to create an empty region.
+func (s *story) loseAllVolumes(ctx context.Context) error {
+	if err := s.shell(ctx, "domicile backup now; kubectl delete pvc/data-us-{0,1,2} pod/us-{0,1,2}"); err != nil {
+		return err
+	}
+	return await(ctx, func() (err error) {
+		for n := range 3 {
+			err = errors.Join(err, s.wantOps(ctx, fmt.Sprint("us-", n), "/readyz", "has backups of an earlier region"))
+		}
+		return err
+	})
+}
+
+// wantOps returns an error unless a path of a pod's operations port has a text.
+func (s *story) wantOps(ctx context.Context, pod, path, text string) error {
+	var found struct{ Status struct{ PodIP string } }
+	if err := s.kube.get(ctx, core+"/pods/"+pod, &found); err != nil || found.Status.PodIP == "" {
+		return errors.Join(fmt.Errorf("%s has no address", pod), err)
+	}
+	_, body, err := region.Call(ctx, s.client, http.MethodGet, "http://"+found.Status.PodIP+":9080"+path, "", "", nil)
+	if err == nil && !strings.Contains(string(body), text) {
+		return fmt.Errorf("%s of %s lacks %q", path, pod, text)
+	}
+	return err
+}
+
+// wantMemoryLimit checks that the runtime got 95 % of the default limit of 4 GiB.
+func (s *story) wantMemoryLimit(ctx context.Context) error {
+	return s.wantOps(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
+}
+
+// wantKeptVolume checks that Kubernetes keeps the former volume of us-1, with its data.
+func (s *story) wantKeptVolume(ctx context.Context) error {
+	var list struct {
+		Items []struct {
+			Metadata metadata
+			Spec     struct {
+				ClaimRef                      struct{ Name string }
+				PersistentVolumeReclaimPolicy string
+			}
+			Status struct{ Phase string }
+		}
+	}
+	err := s.kube.get(ctx, volumes, &list)
+	for _, v := range list.Items {
+		if v.Spec.ClaimRef.Name == "data-us-1" && v.Spec.PersistentVolumeReclaimPolicy == "Retain" && v.Status.Phase == "Released" {
+			_, err := os.Stat(filepath.Join(s.dir, "volumes", v.Metadata.Name, "data", "raft.db"))
+			return err
+		}
+	}
+	return errors.Join(errors.New("no volume of us-1 is kept"), err)
+}

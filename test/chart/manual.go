@@ -1,0 +1,33 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// followManual runs all commands in a section of docs/kubernetes.md.
+func (s *story) followManual(ctx context.Context, heading string) error {
+	manual, err := os.ReadFile("docs/kubernetes.md")
+	_, section, _ := strings.Cut(string(manual), "# "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	commands := regexp.MustCompile(`(?m)^ {4,}\S.*$`).FindAllString(section, -1)
+	if err != nil || len(commands) == 0 {
+		return errors.Join(fmt.Errorf("the manual has no commands under %q", heading), err)
+	}
+	return s.shell(ctx, strings.Join(commands, "\n"))
+}
+
+// shell runs a script as an operator who has the binary and the region's token.
+func (s *story) shell(ctx context.Context, script string) error {
+	token := filepath.Join(s.dir, "operator-token")
+	if err := os.WriteFile(token, []byte(s.operator), 0o600); err != nil {
+		return err
+	}
+	return execute(ctx, "env", "PATH="+filepath.Join(s.dir, "image/usr/bin")+":"+os.Getenv("PATH"),
+		"DOMICILE_URL="+s.url, "DOMICILE_TOKEN_FILE="+token, "bash", "-euxc", script)
+}
