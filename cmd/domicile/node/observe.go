@@ -71,8 +71,8 @@ func exportSettings(cfg config.Config) telemetry.Settings {
 }
 
 // collectors names the destinations of telemetry for the residency report.
-func (o *observability) collectors() (names []string) {
-	for _, address := range []string{o.export.Logs, o.export.Metrics, o.export.Traces} {
+func collectors(export telemetry.Settings) (names []string) {
+	for _, address := range []string{export.Logs, export.Metrics, export.Traces} {
 		if collector, err := egress.NewCollector(address); err == nil && address != "" {
 			names = append(names, collector.String())
 		}

@@ -67,7 +67,7 @@ func (n *node) allowed() []api.Allowed {
 		row(egress.ToApplication, "events about people, logs, logouts", chosen(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
 		row(egress.ToPhone, "telephone numbers, codes", hostOf(cfg.Phone.Webhook)),
-		row(egress.ToTelemetry, "logs, metrics, traces", n.collectors()...),
+		row(egress.ToTelemetry, "logs, metrics, traces", collectors(exportSettings(n.cfg))...),
 		row(egress.ToDNS, "host and domain names", append([]string{"the system's name servers"}, cfg.DNS.Servers...)...),
 	}
 }
