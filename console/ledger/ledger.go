@@ -4,12 +4,11 @@ import (
 	"context"
 	"time"
 
-	"go.opentelemetry.io/otel/trace"
-
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/telemetry"
 )
 
 // Ledger is the ledger as services reach it.
@@ -79,10 +78,7 @@ func (l Ledger) Propose(ctx context.Context, at api.At, p command.Payload) (comm
 
 // ProposeNoted is Propose for a change that also appears in the organization's sync log.
 func (l Ledger) ProposeNoted(ctx context.Context, at api.At, method directory.SyncMethod, p command.Payload) (command.Result, error) {
-	note := &directory.SyncNote{Method: method}
-	if span := trace.SpanContextFromContext(ctx); span.HasTraceID() {
-		note.Request = span.TraceID().String() // the X-Request-Id of the answer
-	}
+	note := &directory.SyncNote{Method: method, Request: telemetry.RequestID(ctx)}
 	return l.Put(ctx, command.Command{Organization: directory.OrganizationID(at.Organization), Actor: at.Actor, Note: note, Payload: p})
 }
 
