@@ -101,7 +101,7 @@ var replays = []replay{
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2", "put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},
-	{"replay_9", false, []string{"raise_level_9", "keep_node"}},
+	{"replay_9", true, []string{"raise_level_9", "keep_node"}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }
