@@ -217,7 +217,7 @@ func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool
 			}
 		}
 	}
-	return true
+	return len(leaving(w)) == 0
 }
 
 func remove(ctx context.Context, w *world, m *machine) {

@@ -50,7 +50,7 @@ var closed = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
 }{
-	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal, 8: command.KindRotateRefresh},
+	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal, 8: command.KindRotateRefresh, 9: command.KindKeepNode},
 	[]string{
 		"command.AckWebhook SixthLevel", "command.CreateUser FourthLevel", "command.JoinSession EighthLevel", "command.OpenSession SecondLevel",
 		"command.OpenSession ThirdLevel", "command.OrganizationFields FifthLevel", "command.OrganizationFields SecondLevel",
