@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sort"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -128,6 +130,9 @@ func (n *Node) judge(ctx context.Context, s subject) {
 	case agreement.Outvoted:
 		n.exclude(ctx, fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
 	case agreement.Split:
+		if s == subjectEntries && !n.divergence.disputed() {
+			own.Index = n.findFork(ctx, own.Index, poll.Differing())
+		}
 		if n.setSplit(s, own.Index) {
 			n.logger.Error("nodes hold different data, and no version has a majority; start the voters that are down, or run domicile member keep",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
@@ -144,6 +149,19 @@ func (n *Node) judge(ctx context.Context, s subject) {
 }
 
 var subjectNames = map[subject]string{subjectEntries: "running checksum", subjectState: "full state"}
+
+// findFork returns the lowest index at which all of these voters are known to differ from this node, as they do at last. Any node
+// that has the log up to there holds a version of its own.
+func (n *Node) findFork(ctx context.Context, last uint64, differing []string) uint64 {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	rivals := slices.DeleteFunc(n.members.voters(), func(s raft.Server) bool { return !slices.Contains(differing, string(s.ID)) })
+	return uint64(sort.Search(int(last), func(i int) bool {
+		sum, ok := n.divergence.history.At(uint64(i))
+		own := agreement.Checkpoint{Index: uint64(i), Sum: sum}
+		return ok && len(n.pollMembers(ctx, subjectEntries, own, rivals, nil).Differing()) == len(differing)
+	}))
+}
 
 // arguable returns the checkpoint for a poll. A restarted node has none until it has applied the disputed entry again, because
 // the nodes still agree on earlier ones.
@@ -166,12 +184,19 @@ func (n *Node) setSplit(s subject, index uint64) bool {
 	return true
 }
 
-// withholds reports whether this node, as the leader, must send nothing to a follower whose log ends at an index.
+// withhold blocks a request to a follower whose log ends at an index, for as long as this node leads in a dispute about a later
+// entry. It does not fail the request, because raft would then wait for up to ten seconds after the dispute.
 //
 // A voter that lacks the disputed entry would copy this node's version and give it a majority, although this node may lead only
 // by chance. That is for the operator to decide.
-func (n *Node) withholds(followerIndex uint64) bool {
-	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
+func (n *Node) withhold(followerIndex uint64) error {
+	for followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0 {
+		if n.raft.State() != raft.Leader {
+			return errDisputed
+		}
+		time.Sleep(disputeInterval)
+	}
+	return nil
 }
 
 // exclude takes this node out of service for good. The process goes on, so that it can report why.

@@ -120,30 +120,46 @@ func (n *Node) dropLog(ctx context.Context) error {
 	}
 }
 
-// demoteNext demotes one voter, or ends the dispute if this node has a majority.
+// demoteNext takes one step: it waits for a node, demotes a voter, or ends the dispute if this node has a majority.
 func (n *Node) demoteNext(ctx context.Context, s subject) error {
 	own, ok := n.arguable(s)
-	if !ok {
-		return unavailable(nil, "the node is still computing its checksum; try again")
+	if term, _ := n.leadership.term(); term == 0 || !ok {
+		return waitFor(ctx, n.identity.Node)
 	}
 	poll := n.pollMembers(ctx, s, own, n.members.voters(), nil)
-	switch verdict := poll.Verdict(); {
-	case ctx.Err() != nil:
-		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
-	case verdict == agreement.Confirmed:
+	switch poll.Verdict() {
+	case agreement.Confirmed:
 		n.setSplit(s, 0)
 		return nil
-	case verdict == agreement.Outvoted:
+	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has other data than %s", n.identity.Node)
-	case s == subjectState && len(poll.Silent()) > 0:
-		// It would get its vote back without being compared, and could outvote this node later.
-		return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
-			"otherwise start it, or remove it", peer.NodeName(raft.ServerID(poll.Silent()[0])))
+	}
+	for _, member := range n.participants(ctx) {
+		switch {
+		case !slices.Contains(poll.Silent(), member.ID):
+		case s == subjectState:
+			// It would get its vote back without being compared, and could outvote this node later.
+			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
+				"otherwise start it, or remove it", member.Node)
+		case member.State == directory.MemberUp:
+			return waitFor(ctx, member.Node) // It is copying this node's log, and the majority may need it.
+		}
+	}
+	if ctx.Err() != nil { // The voters are silent because the request has ended.
+		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
 	}
 	demoted := raft.ServerID(poll.NextDemotion())
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
 		return unavailable(err, "%s could not be demoted; try again", peer.NodeName(demoted))
 	}
 	n.logger.Warn("demoted a voter that does not confirm this node's data", "member", peer.NodeName(demoted))
+	return nil
+}
+
+// waitFor pauses while a node catches up, and fails if the request ends first.
+func waitFor(ctx context.Context, node string) error {
+	if err := pause.For(ctx, disputeInterval); err != nil {
+		return unavailable(err, "%s has not caught up yet; try again", node)
+	}
 	return nil
 }

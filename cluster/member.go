@@ -43,7 +43,7 @@ type membership struct {
 	stable     raft.StableStore
 	leadership *leadership
 	removals   *removals
-	disputed   func() bool // New voters would copy the leader's data, and so decide a dispute.
+	disputedAt func() uint64 // Not 0 in a dispute, which new voters would decide by copying the leader.
 	logger     *slog.Logger
 
 	joining atomic.Bool // this node was never a member
@@ -89,7 +89,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	if term, _ := m.leadership.term(); term == 0 {
 		return errNotLeader
 	}
-	if m.disputed() && !listed(m.servers(), joiner.ID) {
+	if m.disputedAt() != 0 && !listed(m.servers(), joiner.ID) {
 		return unavailable(nil, "%s", errDisputed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, changePatience)
@@ -205,7 +205,7 @@ func (m *membership) relocate(ctx context.Context) bool {
 // promote gives a vote to a member that has kept up for Timing.Promote. raft itself would count a new voter at once, however
 // far behind, and so endanger the quorum.
 func (m *membership) promote(ctx context.Context) {
-	if len(m.voters()) >= maxVoters || m.disputed() {
+	if len(m.voters()) >= maxVoters || m.disputedAt() != 0 {
 		return
 	}
 	for _, server := range m.servers() {

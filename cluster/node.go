@@ -265,9 +265,9 @@ func (n *Node) assemble(joining bool) {
 	n.members = &membership{
 		config: n.config, identity: n.identity, raft: n.raft, self: n.self, link: n.link, callers: n.callers,
 		contacts: &n.transport.contacts, farewell: n.transport.hush.farewell, stable: n.storage.Stable, leadership: n.leadership, logger: n.logger,
-		removals: &removals{view: n.fsm.View, propose: n.Propose, said: make(map[string]directory.Time)},
-		disputed: n.divergence.disputed,
-		steady:   make(map[raft.ServerID]time.Time), listed: make(map[raft.ServerID]raft.ServerAddress),
+		removals:   &removals{view: n.fsm.View, propose: n.Propose, said: make(map[string]directory.Time)},
+		disputedAt: n.divergence.disputedAt.Load,
+		steady:     make(map[raft.ServerID]time.Time), listed: make(map[raft.ServerID]raft.ServerAddress),
 	}
 	n.members.joining.Store(joining)
 	n.guard = newGuard(n)

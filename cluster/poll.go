@@ -113,7 +113,7 @@ func (s *session) checksum(ctx context.Context, r *wire.Reader, w *wire.Writer) 
 	default:
 		return fmt.Errorf("subject %d is unknown to this release", asked)
 	}
-	w.Bool(known)
+	w.Bool(known && !s.node.divergence.excluded()) // An excluded node counts as down.
 	w.Fixed(sum[:])
 	return nil
 }

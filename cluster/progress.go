@@ -77,7 +77,7 @@ func (m *membership) inspect(ctx context.Context, server raft.Server) (p progres
 		return p, "does not answer"
 	case p.Divergence == directory.DivergenceExcluded:
 		return p, "is excluded"
-	case p.last+promoteLag < m.raft.LastIndex():
+	case p.last+promoteLag < m.raft.LastIndex(), p.last < m.disputedAt():
 		return p, "does not keep up"
 	}
 	return p, ""

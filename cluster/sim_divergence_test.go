@@ -272,6 +272,64 @@ func TestDivergence_returningVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
+func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, witness := w.three()
+		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == odd.name }))
+		w.forkLog([]*machine{odd})
+		w.faults.addFor(2*time.Second, dropEntries(func(m message) bool { return m.to == witness.name }))
+		w.clients.requests.Go(func() { w.write(leader) }) // Only the two that differ get this later entry.
+		time.Sleep(20 * time.Millisecond)
+		heal()
+		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, odd)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.mustServe(time.Second, leader, witness)
+	})
+}
+
+// The node that differs is lost. The majority consists of the kept node and one that never had the entry.
+func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
+	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
+		simulate(t, 1, func(w *world) {
+			leader, odd, behind := w.three()
+			if test.swap {
+				odd, behind = behind, odd
+			}
+			w.kill(behind)
+			w.forkLog([]*machine{odd})
+			w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, odd)
+			w.faults.clear()
+			time.Sleep(time.Second) // A request from before the dispute may still be on its way.
+			w.revive(behind)
+			time.Sleep(15 * time.Second)
+			w.kill(odd)
+			if test.restart {
+				w.restart(leader)
+			}
+			time.Sleep(2 * time.Second)
+			if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+				w.t.Fatalf("%+v: %v", test, err)
+			}
+			w.mustServe(time.Second, leader, behind)
+		})
+	}
+}
+
+func TestDivergence_mismatchIsDecidedBesideAnExcludedVoter(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, kept := w.three()
+		w.forkLog([]*machine{odd})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.forkState(kept, 1)
+		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, leader, kept)
+		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader)
+		w.mustServe(time.Second, kept)
+	})
+}
+
 func TestDivergence_learnerGetsNoVoteDuringADispute(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.found(2)

@@ -17,11 +17,11 @@ const transportTimeout = 10 * time.Second
 // transport carries raft's requests. It adds this package's optimizations to the workarounds of raftfix.
 type transport struct {
 	*raftfix.Transport
-	hush      *hush
-	starts    *headStarts
-	contacts  contacts
-	withholds func(followerIndex uint64) bool
-	pace      time.Duration // between a follower's last answer and the next heartbeat
+	hush     *hush
+	starts   *headStarts
+	contacts contacts
+	withhold func(followerIndex uint64) error
+	pace     time.Duration // between a follower's last answer and the next heartbeat
 }
 
 func newTransport(n *Node) *transport {
@@ -42,7 +42,7 @@ func newTransport(n *Node) *transport {
 	return &transport{
 		Transport: fixed,
 		hush:      hush,
-		withholds: n.withholds,
+		withhold:  n.withhold,
 		pace:      min(n.config.Timing.Heartbeat/4, maxAge/2),
 		starts:    newHeadStarts(fixed.AppendEntries, hush.answered),
 	}
@@ -53,8 +53,10 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 	if isHeartbeat(args) { // raft sends up to ten in each timeout, and they are most of what an idle region costs
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.pace)))
 	}
-	if len(args.Entries) > 0 && t.withholds(args.PrevLogEntry) {
-		return errDisputed
+	if len(args.Entries) > 0 {
+		if err := t.withhold(args.PrevLogEntry); err != nil {
+			return err
+		}
 	}
 	raftfix.BoundCommit(args)
 	if t.hush.hold(id, args) {
@@ -73,8 +75,8 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 func (t *transport) InstallSnapshot(
 	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
-	if t.withholds(0) {
-		return errDisputed
+	if err := t.withhold(0); err != nil {
+		return err
 	}
 	return t.Transport.InstallSnapshot(id, to, args, resp, data)
 }

@@ -147,7 +147,7 @@ func (k *Keeper) prune(ctx context.Context, lineage Lineage) error {
 		switch l, err := k.label(ctx, b.Name); {
 		case errors.Is(err, errArchived):
 			// It will never be readable, and erased people must not stay in it forever.
-			if !b.At.Before(lineage.Founded.Truncate(time.Second)) {
+			if !b.At.Before(lineage.Since.Truncate(time.Second)) {
 				own = append(own, b)
 			}
 		case b.At.Unix() == k.proven.Load(), damaged(err), err == nil && k.ofLedger(l, lineage):

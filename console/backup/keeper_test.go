@@ -23,6 +23,7 @@ type world struct {
 	*Keeper
 	now     time.Time
 	lineage Lineage
+	since   time.Time
 	seq     uint64
 	taken   int
 	fails   error // of the next backup, in its middle
@@ -47,7 +48,7 @@ func newWorld(place Place) *world {
 				return l, nil
 			},
 			Lineage: func(context.Context) (Lineage, error) {
-				return Lineage{w.lineage.Founded, w.lineage.Restored, w.seq}, nil
+				return Lineage{w.lineage.Founded, w.lineage.Restored, w.since, w.seq}, nil
 			},
 		},
 		Every: time.Hour, Retention: Retention{Hours: 2},

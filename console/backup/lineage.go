@@ -25,6 +25,7 @@ type Label struct {
 type Lineage struct {
 	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
 	Restored bool      // an operator restored the ledger, and confirmed that it is the real one
+	Since    time.Time // no backup of this ledger is older; the founding time, or when its oldest known node joined
 	Seq      uint64    // of a confirmed view, so no existing backup of this ledger has a higher one, unless it was restored
 }
 
@@ -38,9 +39,14 @@ func LineageOf(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 		return Lineage{}, directory.Unavailable(time.Second, nil, "backups wait until the ledger has left level 1, for which all nodes must be running")
 	}
 	l := Lineage{Seq: view.Seq()}
-	if view.Founded() != 0 {
-		l.Founded = view.Founded().UTC()
+	since := view.At()
+	for node := range view.KnownNodes() {
+		since = min(since, node.Joined)
 	}
+	if view.Founded() != 0 {
+		l.Founded, since = view.Founded().UTC(), view.Founded()
+	}
+	l.Since = since.UTC()
 	// The entry expires, but long after the restored ledger has a backup of its own.
 	for row := range view.RegionAudit() {
 		if l.Restored = row.Event == "region.restored"; l.Restored {

@@ -35,7 +35,7 @@ func lostRegion(t *testing.T) (lost *world, backups []string) {
 func (w *world) successor() *world {
 	next := newWorld(w.Place)
 	next.now = w.now.Add(day)
-	next.lineage = Lineage{Founded: next.now}
+	next.lineage, next.since = Lineage{Founded: next.now}, next.now
 	return next
 }
 
@@ -244,6 +244,20 @@ func TestKeeper_deletesExpiredBackupsThatAreArchived(t *testing.T) {
 	}
 }
 
+func TestKeeper_keepsArchivedBackupsThatAreOlderThanTheLedger(t *testing.T) {
+	lost, backups := lostRegion(t)
+	empty := lost.successor()
+	empty.lineage = Lineage{} // An earlier release bootstrapped it.
+	empty.Place = faulty{lost.Place, func(op, name string) error {
+		if op == "open" && slices.Contains(backups, name) {
+			return errArchived
+		}
+		return nil
+	}}
+	empty.runHours(t, 5)
+	empty.wantFiles(t, backups)
+}
+
 func TestKeeper_otherLedgersTakeNoRetentionSlot(t *testing.T) {
 	own, backups := lostRegion(t)
 	other := own.nextLeader()
@@ -374,5 +388,15 @@ func TestLineageOf(t *testing.T) {
 	ledger.Must("", &command.EndQuiet{})
 	if l, err := LineageOf(t.Context(), ledger); err != nil || !l.Founded.Equal(view.Founded().UTC()) || !l.Restored {
 		t.Errorf("a restored ledger: %+v, %v", l, err)
+	}
+}
+
+func TestLineageOf_upgradedLedgerBeginsWithItsOldestNode(t *testing.T) {
+	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, command.EighthLevel)
+	ledger.Must("", &command.NoteNodes{Names: []string{"eu-2"}})
+	ledger.Must("", &command.NoteNodes{Names: []string{"eu-1"}})
+	oldest, _ := ledger.FSM.View().KnownNode("eu-2")
+	if l, err := LineageOf(t.Context(), ledger); err != nil || !l.Since.Equal(oldest.Joined.UTC()) || oldest.Joined == ledger.FSM.View().At() {
+		t.Errorf("%+v, %v; want it to begin at %s", l, err, oldest.Joined.UTC())
 	}
 }
