@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"go.opentelemetry.io/otel/trace"
 
@@ -27,26 +26,10 @@ func (a *server) startSpan(ctx context.Context, name string, r *http.Request, ev
 	}
 }
 
-// trustsTrace reports whether only trusted machines can have written the traceparent header. Most proxies pass on their
-// client's header, so the client must be trusted too, unless the operator says that the proxies replace it.
+// trustsTrace reports whether a trusted proxy wrote the traceparent header. Only the operator can know that: most proxies pass on
+// their client's header. The client's address proves nothing, because a proxy may omit it or pass on a forged one.
 func (a *server) trustsTrace(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || !a.isTrustedProxy(peer.Addr()) {
-		return false
-	}
-	if a.TrustForwardedTraces {
-		return true
-	}
-	for _, line := range r.Header[a.ClientHeader] {
-		for hop := range strings.SplitSeq(line, ",") {
-			if address, err := netip.ParseAddr(strings.TrimSpace(hop)); err != nil || !a.isTrustedProxy(address) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-func (a *server) isTrustedProxy(address netip.Addr) bool {
-	return slices.ContainsFunc(a.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(address.Unmap()) })
+	return err == nil && a.TrustForwardedTraces &&
+		slices.ContainsFunc(a.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) })
 }

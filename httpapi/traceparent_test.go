@@ -74,17 +74,18 @@ func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) 
 
 var (
 	trustedCallers = map[string]tracedRequest{
-		"a proxy":                          {peer: proxyPeer},
-		"a proxy on a dual-stack socket":   {peer: "[::ffff:10.0.0.1]:1"},
-		"a trusted client behind a proxy":  {peer: proxyPeer, client: "10.0.0.2:4, 10.0.0.3"},
+		"a proxy's own request":            {peer: proxyPeer, trustForwarded: true},
+		"a proxy on a dual-stack socket":   {peer: "[::ffff:10.0.0.1]:1", trustForwarded: true},
 		"a proxy that replaces the header": {peer: proxyPeer, client: "203.0.113.7", trustForwarded: true},
 	}
 	untrustedCallers = map[string]tracedRequest{
-		"a stranger":                          {peer: strangerPeer},
-		"a stranger who claims to be a proxy": {peer: strangerPeer, client: "10.0.0.2", trustForwarded: true},
-		"a stranger behind a proxy":           {peer: proxyPeer, client: "10.0.0.2, 203.0.113.7"},
-		"a stranger behind two proxies":       {peer: proxyPeer, client: "203.0.113.7, 10.0.0.2"},
-		"an unknown client behind a proxy":    {peer: proxyPeer, client: "unknown"},
+		"a stranger":                             {peer: strangerPeer},
+		"a stranger who claims to be a proxy":    {peer: strangerPeer, client: "10.0.0.2", trustForwarded: true},
+		"a stranger behind a proxy":              {peer: proxyPeer, client: "10.0.0.2, 203.0.113.7"},
+		"a stranger behind two proxies":          {peer: proxyPeer, client: "203.0.113.7, 10.0.0.2"},
+		"an unknown client behind a proxy":       {peer: proxyPeer, client: "unknown"},
+		"a proxy that does not name its client":  {peer: proxyPeer},
+		"a proxy that passes on a forged client": {peer: proxyPeer, client: "10.0.0.2"},
 	}
 )
 
@@ -141,7 +142,7 @@ func TestTraceparent_decidesSamplingOnlyForAParentBasedSampler(t *testing.T) {
 		{config: telemetry.TraceConfig{Sample: 1}, unsampled: true}:                    true,
 		{config: telemetry.TraceConfig{Sample: 1, ParentBased: true}, unsampled: true}: false,
 	} {
-		request.peer = proxyPeer
+		request.peer, request.trustForwarded = proxyPeer, true
 		if spans, _, _ := request.send(t); (len(spans) > 0) != want {
 			t.Errorf("%+v: exported %q", request, spans)
 		}
