@@ -78,7 +78,7 @@ tests:
           exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so nobody knows how it is.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: a cluster was never scraped
+  - name: three targets whose nodes have not started raise tickets, and no page
     interval: 1m
     input_series:
       - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x12"}
@@ -89,10 +89,57 @@ tests:
       - {series: 'up{job="domicile", region="us", instance="b-2"}', values: "0x12"}
       - {series: 'up{job="domicile", region="us", instance="b-3"}', values: "0x12"}
     alert_rule_test:
-      - {eval_time: 6m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us},
+      - {eval_time: 12m, alertname: DomicileNothingScraped}
+      - {eval_time: 12m, alertname: DomicileVoterMissing}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="DomicileNodeDown", severity="ticket"}', value: 3}]
+
+  - name: a cluster that is too old to report its id goes down beside a healthy one
+    interval: 1m
+    input_series:
+      - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x12"}
+      - {series: 'domicile_cluster_info{region="us", instance="a-1", cluster_id="a"}', values: "1x12"}
+      - {series: 'domicile_cluster_voters{region="us", instance="a-1"}', values: "1x12"}
+      - {series: 'domicile_cluster_nonvoters{region="us", instance="a-1"}', values: "0x12"}
+      - {series: 'up{job="domicile", region="us", instance="b-1"}', values: "1 1 0x10"}
+      - {series: 'up{job="domicile", region="us", instance="b-2"}', values: "1 1 0x10"}
+      - {series: 'up{job="domicile", region="us", instance="b-3"}', values: "0x12"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us},
           exp_annotations: {summary: "No node of region us can be scraped, so nobody knows how it is.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
-      - {eval_time: 12m, alertname: DomicileVoterMissing}
+
+  - name: a cluster that shrinks and then gets a name, or another name, has not vanished
+    interval: 1m
+    input_series:
+      - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x7 stale"}
+      - {series: 'domicile_cluster_info{region="us", instance="a-1", cluster_id="a"}', values: "1x7 stale"}
+      - {series: 'up{job="domicile", region="us", instance="a-1", domicile_cluster="first"}', values: "_x8 1x12"}
+      - {series: 'domicile_cluster_info{region="us", instance="a-1", cluster_id="a", domicile_cluster="first"}', values: "_x8 1x12"}
+      - {series: 'up{job="domicile", region="us", instance="a-2"}', values: "1 1 stale"}
+      - {series: 'domicile_cluster_info{region="us", instance="a-2", cluster_id="a"}', values: "1 1 stale"}
+      - {series: 'up{job="domicile", region="us", instance="b-1", domicile_cluster="old"}', values: "1x7 stale"}
+      - {series: 'domicile_cluster_info{region="us", instance="b-1", cluster_id="b", domicile_cluster="old"}', values: "1x7 stale"}
+      - {series: 'up{job="domicile", region="us", instance="b-1", domicile_cluster="new"}', values: "_x8 1x12"}
+      - {series: 'domicile_cluster_info{region="us", instance="b-1", cluster_id="b", domicile_cluster="new"}', values: "_x8 1x12"}
+      - {series: 'up{job="domicile", region="us", instance="b-2", domicile_cluster="old"}', values: "1 1 stale"}
+      - {series: 'domicile_cluster_info{region="us", instance="b-2", cluster_id="b", domicile_cluster="old"}', values: "1 1 stale"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: DomicileNothingScraped}
+
+  - name: a cluster vanishes while a restored copy reports the same id
+    interval: 1m
+    input_series:
+      - {series: 'up{job="domicile", region="us", instance="us-0", namespace="real"}', values: "1 1 stale"}
+      - {series: 'domicile_cluster_info{region="us", instance="us-0", namespace="real", cluster_id="a"}', values: "1 1 stale"}
+      - {series: 'up{job="domicile", region="us", instance="us-0", namespace="drill", domicile_cluster="drill"}', values: "1x12"}
+      - {series: 'domicile_cluster_info{region="us", instance="us-0", namespace="drill", cluster_id="a", domicile_cluster="drill"}', values: "1x12"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: a},
+          exp_annotations: {summary: "No node of region us (cluster a) can be scraped, so nobody knows how it is.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a cluster of one node was never scraped, and the scrape job names it
     interval: 1m

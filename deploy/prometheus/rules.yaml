@@ -50,13 +50,21 @@ groups:
           summary: Most nodes of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} serve nobody.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready
       - alert: DomicileNothingScraped
-        # The second part is for a cluster whose targets are gone, as on Kubernetes when it has no pods.
+        # The first part leaves out new targets: they have no cluster, were never up, and other nodes of the region are up.
+        # The second part is for a cluster whose targets are gone, as on Kubernetes when it has no pods. It leaves out a cluster's
+        # former name, which one of its nodes had with the id that it still reports. The id alone would also match a restored copy.
         expr: >-
           max by (region, domicile_cluster) (up{job="domicile"}
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 0
+            unless (max by (region, domicile_cluster) (max_over_time(up{job="domicile", domicile_cluster=""}[1d])
+              and on (cluster, namespace, region, instance) domicile:node{domicile_cluster=""}) == 0
+              and on (region) up{job="domicile"} == 1)
           or group by (region, domicile_cluster) (last_over_time(domicile:node{domicile_cluster!=""}[1d])
             unless on (cluster, namespace, region, instance) domicile:node)
             unless on (region, domicile_cluster) domicile:node
+            unless on (region, domicile_cluster) ((last_over_time(domicile_cluster_info{domicile_cluster!=""}[1d])
+              or label_replace(last_over_time(domicile_cluster_info{domicile_cluster=""}[1d]), "domicile_cluster", "$1", "cluster_id", "(.+)"))
+              and on (cluster, namespace, region, instance, cluster_id) domicile_cluster_info)
           or absent(up{job="domicile"})
         for: 5m
         labels: {severity: page}
@@ -64,12 +72,14 @@ groups:
           summary: No node{{ with $labels.region }} of region {{ . }}{{ end }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} can be scraped, so nobody knows how it is.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDisksFull
-        # A full leader hands over within seconds if any node has room. There is no "for", so that this pages within a minute.
+        # There is no "for", so that this pages at once when all disks are full. A full leader hands over within seconds if any node
+        # has room, so it counts only if it was also a full leader a minute ago.
         expr: >-
           min by (region, domicile_cluster) ((domicile_storage_disk_free_bytes < bool domicile_storage_disk_limit_bytes)
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
           or max by (region, domicile_cluster) (((domicile_storage_disk_free_bytes < bool domicile_storage_disk_limit_bytes)
-            and domicile_cluster_is_leader == 1)
+            and domicile_cluster_is_leader == 1 and domicile_cluster_is_leader offset 1m == 1
+            and domicile_storage_disk_free_bytes offset 1m < domicile_storage_disk_limit_bytes offset 1m)
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
         labels: {severity: page}
         annotations:

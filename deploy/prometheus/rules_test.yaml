@@ -390,9 +390,28 @@ tests:
       - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-2"}', values: "100x9"}
       - {series: 'domicile_cluster_is_leader{region="us", instance="us-2"}', values: "0x9"}
     alert_rule_test:
-      - {eval_time: 30s, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
+      - {eval_time: 1m, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
           exp_annotations: {summary: "Region us refuses writes, because its disks are full.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
+
+  - name: a full leader that is scraped once before it hands over does not page
+    interval: 1m
+    input_series:
+      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-1"}', values: "200 200 99x3"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-1"}', values: "100x5"}
+      - {series: 'domicile_cluster_is_leader{region="us", instance="us-1"}', values: "1 1 1 0x2"}
+      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-2"}', values: "200x5"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-2"}', values: "100x5"}
+      # In eu, a node that was full already wins an election.
+      - {series: 'domicile_storage_disk_free_bytes{region="eu", instance="eu-1"}', values: "99x5"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="eu", instance="eu-1"}', values: "100x5"}
+      - {series: 'domicile_cluster_is_leader{region="eu", instance="eu-1"}', values: "0 0 1 0x2"}
+      - {series: 'domicile_storage_disk_free_bytes{region="eu", instance="eu-2"}', values: "200x5"}
+      - {series: 'domicile_storage_disk_limit_bytes{region="eu", instance="eu-2"}', values: "100x5"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: DomicileDisksFull}
+      - {eval_time: 2m30s, alertname: DomicileDisksFull}
+      - {eval_time: 3m, alertname: DomicileDisksFull}
 
   - name: nodes hold different data; elsewhere a voter is slow to respond
     interval: 30s
