@@ -60,8 +60,8 @@ serviceAccountName: ""
 automountServiceAccountToken: false # for a keyring_command that signs in with it
 initContainers: []                  # complete containers; they can mount extraVolumes
 
-# Of all pods, and of the chart's own containers. null removes a field: OpenShift assigns runAsUser, runAsGroup and fsGroup itself.
-# Keys are readable only through fsGroup.
+# Of all pods, and of the chart's own containers. Your fields are merged over these. "" removes a field, and null does not: OpenShift
+# assigns runAsUser, runAsGroup and fsGroup itself. Keys are readable only through fsGroup.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

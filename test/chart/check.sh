@@ -37,10 +37,8 @@ lacks 'targetLabel: domicile_cluster' -f operators.yaml
 has 'targetLabel: domicile_cluster, replacement: "a"' -f operators.yaml --set monitoring.clusterName=a
 has 'runbook_url: https://wiki.example/monitoring.md#' -f operators.yaml --set monitoring.manualURL=https://wiki.example/
 
-# No pod has a fixed user on OpenShift, and the other restrictions stay.
+# No pod has a fixed user on OpenShift.
 lacks 65532 -f openshift.yaml "${restoring[@]}"
-has '{"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"' -f openshift.yaml
-has '"readOnlyRootFilesystem":false' --set securityContext.readOnlyRootFilesystem=false
 
 # Values reach the nodes. Jobs are not kept away from them, and labels that select cannot be replaced.
 for wanted in podAntiAffinity '        team: identity' 'automountServiceAccountToken: true'; do
@@ -58,6 +56,22 @@ lacks MEMORY_LIMIT_MIB --set 'extraEnv[0].name=GOMEMLIMIT,extraEnv[0].value=1GiB
 missing=$(printf '%s=null,' check restore affinity podLabels automountServiceAccountToken initContainers \
   podSecurityContext securityContext monitoring.clusterName monitoring.manualURL)
 diff <(render -f operators.yaml) <(render -f operators.yaml --set "${missing%,}") || fail "missing values differ from the defaults"
+
+# Security contexts are merged over the defaults, also if Helm supplies none, as after --reuse-values from chart 0.1.0.
+bare=$(mktemp -d)
+trap 'rm -rf "$bare"' EXIT
+cp -r $chart/. "$bare"
+sed -i '/^podSecurityContext:/,/^$/d' "$bare/values.yaml"
+for chart in "$bare" $chart; do
+  has '{"fsGroup":65532,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":65532,"runAsNonRoot":true,"runAsUser":2000,"seccompProfile"' \
+    --set podSecurityContext.runAsUser=2000
+  has '{"allowPrivilegeEscalation":false,"capabilities":{"add":["NET_BIND_SERVICE"],"drop":["ALL"]},"readOnlyRootFilesystem":false}' \
+    --set 'securityContext.capabilities.add={NET_BIND_SERVICE},securityContext.readOnlyRootFilesystem=false'
+  has '"runAsUser":0,' --set podSecurityContext.runAsUser=0
+  has '"runAsUser":65532,' --set podSecurityContext.runAsUser=null
+  has '{"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"' -f openshift.yaml
+  lacks '"seccompProfile"' --set podSecurityContext.seccompProfile=
+done
 
 # The default check needs nothing that the same release may create.
 for unwanted in us-keys us-tls serviceAccountName initContainers; do

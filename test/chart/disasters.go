@@ -50,6 +50,12 @@ func (s *story) wantMemoryLimit(ctx context.Context) error {
 	return s.wantOps(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
+// wantRemovableUser checks that OpenShift's values remove the user and the groups from a release that has set them.
+func (s *story) wantRemovableUser(ctx context.Context) error {
+	return s.shell(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
+		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)
+}
+
 // wantKeptVolume checks that Kubernetes keeps the former volume of us-1, with its data.
 func (s *story) wantKeptVolume(ctx context.Context) error {
 	var list struct {

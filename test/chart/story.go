@@ -38,7 +38,7 @@ type step struct {
 var steps = []step{
 	{name: "a Secret with ca.key is refused", helm: install + " --set keysSecret=too-much", refusal: "holds ca.key"},
 	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*story).wantMemoryLimit},
-	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, loaded: true},
+	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, loaded: true, after: (*story).wantRemovableUser},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
 	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, loaded: true, empties: "data-us-3 data-us-4"},
 	{name: "a wrong value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, refusal: `log.level "loud"`},

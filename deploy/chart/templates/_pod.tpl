@@ -3,13 +3,17 @@ Parts of pods. helm upgrade --reuse-values ignores this chart's values.yaml, so 
 missing. The security contexts repeat their defaults for that reason.
 */}}
 
-{{/* A security context, given as (list $ KEY DEFAULT). A null removes a field. */}}
+{{/*
+A security context, given as (list $ KEY DEFAULT). The values are merged over the default, and "" removes a field. A null cannot do
+that: Helm often drops it, and then it looks like a value that is missing.
+*/}}
 {{- define "domicile.securityContext" -}}
-{{- $values := (first .).Values }}
-{{- $given := get $values (index . 1) }}
-{{- $context := dict }}
-{{- range $key, $value := kindIs "map" $given | ternary $given (last . | fromYaml) }}
-{{- if not (kindIs "invalid" $value) }}{{ $_ := set $context $key $value }}{{ end }}
+{{- $context := last . | fromYaml }}
+{{- range $key, $value := get (first .).Values (index . 1) | default dict }}
+{{- if eq (toJson $value) `""` }}{{ $_ := unset $context $key }}
+{{- else if kindIs "map" $value }}{{ $_ := mergeOverwrite (get $context $key | default dict) $value | set $context $key }}
+{{- else if not (kindIs "invalid" $value) }}{{ $_ := set $context $key $value }}
+{{- end }}
 {{- end -}}
 securityContext: {{ toJson $context }}
 {{- end }}

@@ -1,2 +1,2 @@
 # OpenShift assigns the user and the groups.
-podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
+podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
