@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,9 +13,18 @@ import (
 	"domicile/test/region"
 )
 
-// createBackupClaim creates the shared volume that values/backups.yaml names.
+// createBackupClaim creates the shared volume that values/backups.yaml names. It has the labels of the nodes' claims, and
+// the manual's commands must still not delete it.
 func (s *story) createBackupClaim(ctx context.Context) error {
-	return s.kube.post(ctx, core+"/"+claims, object{"metadata": object{"name": "backups"}, "spec": object{
+	var node claim
+	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
+		return err
+	}
+	want := map[string]string{"app.kubernetes.io/name": "domicile", "app.kubernetes.io/instance": "us", "app.kubernetes.io/component": "node"}
+	if !maps.Equal(node.Metadata.Labels, want) {
+		return fmt.Errorf("a node's claim has the labels %v, want %v", node.Metadata.Labels, want)
+	}
+	return s.kube.post(ctx, core+"/"+claims, object{"metadata": object{"name": "backups", "labels": want}, "spec": object{
 		"accessModes": []string{"ReadWriteMany"}, "resources": object{"requests": object{"storage": "1Gi"}},
 	}})
 }
