@@ -89,6 +89,10 @@ lacks us-restore
 has '"--backup=/mnt/us.backup"' --set replicas=0,restore.file=/mnt/us.backup
 has '--from-data=/var/lib/domicile/data' --set replicas=0,restore.survivor=us-0
 lacks 'kind: PersistentVolumeClaim' --set replicas=0,restore.survivor=us-0
+has $'--unless-claims=data-us-1,data-us-2,data-us-3,data-us-4,data-us-5,data-us-6\n' --set replicas=0,restore.file=/mnt/us.backup
+has $'--unless-claims=data-us-1,data-us-3,data-us-4,data-us-5,data-us-6\n' --set replicas=0,restore.survivor=us-2
+has $'kind: ServiceAccount\n    name: "nodes"' "${restoring[@]}" --set serviceAccountName=nodes
+has 'serviceAccountName: nodes' "${restoring[@]}" --set serviceAccountName=nodes -s templates/restore.yaml
 refuses 'needs replicas: 0' restore.from=latest
 refuses 'only one of' replicas=0,restore.from=latest,restore.survivor=us-1
 refuses 'name of a pod' replicas=0,restore.survivor=data-us-1

@@ -13,6 +13,23 @@ import (
 	"domicile/test/region"
 )
 
+// Scripts for what the manual describes without giving the commands, or advises against.
+const (
+	stop = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
+
+	// stopAfterRestore finds the restore, which is the revision before the one that started the region.
+	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stop
+	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
+
+	recoverInPlace = stop + `kubectl delete pvc/data-us-{1,2}
+		helm ` + upgrade + `restore.survivor=us-0 --wait --wait-for-jobs
+		helm ` + upgrade + `restore.survivor=,replicas=3 --wait
+		domicile quiet end --yes`
+
+	restoreMissingFile = "domicile backup now\n" + stop + `kubectl delete pvc/data-us-{0,1,2}
+		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
+)
+
 // createBackupClaim creates the shared volume that values/backups.yaml names. It has the labels of the nodes' claims, and
 // the manual's commands must still not delete it.
 func (s *story) createBackupClaim(ctx context.Context) error {

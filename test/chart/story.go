@@ -24,15 +24,15 @@ const (
 	allPods  = "us-0 us-1 us-2"
 )
 
-// step is a command line of Helm or a section of the manual, and what must be true after it.
+// step is a command line of Helm, a section of the manual or a script, and what must be true after it.
 type step struct {
-	name, helm, manual string
-	before, after      func(*story, context.Context) error
-	nodes              int    // pods, which all are ready and vote
-	loaded             bool   // no request may fail meanwhile
-	restarts           string // the pods that are replaced
-	empties            string // the volumes that are replaced
-	refusal            string // what Helm or a hook says, if the step must fail
+	name, helm, manual, script string
+	before, after              func(*story, context.Context) error
+	nodes                      int    // pods, which all are ready and vote
+	loaded                     bool   // no request may fail meanwhile
+	restarts                   string // the pods that are replaced
+	empties                    string // the volumes that are replaced
+	refusal                    string // what Helm or a Job says, if the step must fail
 }
 
 var steps = []step{
@@ -61,12 +61,29 @@ var steps = []step{
 		name: "lose all volumes, and restore", before: (*story).loseAllVolumes, manual: "Restore a backup",
 		nodes: 3, restarts: allPods, empties: "data-us-0 data-us-1 data-us-2 data-us-3 data-us-4",
 	},
+	{
+		name: "roll back, with us-0 emptied", script: stopAfterRestore + "kubectl delete pvc/data-us-0\n" + rollBackToRestore,
+		empties: "data-us-0", refusal: "claims (data-us-1, data-us-2)",
+	},
+	startAfterRollback,
 	{name: "a restore beside data is refused", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, refusal: "data-us-1 still exists"},
 	{
 		name: "recover from one volume", manual: "Recover from a surviving volume",
 		nodes: 3, restarts: allPods, empties: "data-us-0 data-us-1 data-us-2",
 	},
+	{name: "roll back a running region", helm: "rollback us --wait-for-jobs", refusal: "claims (data-us-2)"},
+	startAfterRollback,
+	{name: "recover us-0 in place", script: recoverInPlace, nodes: 3, restarts: allPods, empties: "data-us-1 data-us-2"},
+	{
+		name: "roll back without hooks", script: stopAfterRestore + rollBackToRestore + " --no-hooks",
+		refusal: "claims (data-us-1, data-us-2)",
+	},
+	startAfterRollback,
+	{name: "a restore fails", script: restoreMissingFile, empties: "data-us-0 data-us-1 data-us-2", refusal: "open /mnt/backups/missing"},
+	{name: "restore again", manual: "Restore a backup", nodes: 3, empties: "data-us-0"},
 }
+
+var startAfterRollback = step{name: "start after the rollback", manual: "After a rollback to a restore", nodes: 3}
 
 // story is an operator who takes a region through the steps.
 type story struct {
@@ -142,15 +159,22 @@ func (s *story) take(ctx context.Context, step step) error {
 	if err != nil {
 		return err
 	}
-	if step.manual != "" {
+	logs := []string{filepath.Join(s.dir, "us-scale.log"), filepath.Join(s.dir, "us-check.log"), filepath.Join(s.dir, "us-restore.log")}
+	earlier := readLogs(logs)
+	switch {
+	case step.manual != "":
 		err = s.followManual(ctx, step.manual)
-	} else {
+	case step.script != "":
+		err = s.shell(ctx, step.script)
+	default:
 		err = execute(ctx, "helm", strings.Fields(step.helm+" --wait")...)
 	}
 	if step.refusal != "" {
-		scale, _ := os.ReadFile(filepath.Join(s.dir, "us-scale.log")) // none, if the hook has not run
-		check, _ := os.ReadFile(filepath.Join(s.dir, "us-check.log"))
-		if err == nil || !strings.Contains(err.Error()+string(scale)+string(check), step.refusal) {
+		output := fmt.Sprint(err)
+		for i, log := range readLogs(logs) {
+			output += strings.TrimPrefix(log, earlier[i])
+		}
+		if err == nil || !strings.Contains(output, step.refusal) {
 			return errors.Join(fmt.Errorf("it was not refused with %q", step.refusal), err)
 		}
 	} else if err != nil {
@@ -160,6 +184,15 @@ func (s *story) take(ctx context.Context, step step) error {
 		return err
 	}
 	return errors.Join(s.replaced(ctx, nodePods, pods, step.restarts), s.replaced(ctx, claims, disks, step.empties))
+}
+
+// readLogs returns the contents of the files. A Job that has not run has no log, and gets an empty string.
+func readLogs(files []string) (logs []string) {
+	for _, file := range files {
+		log, _ := os.ReadFile(file)
+		logs = append(logs, string(log))
+	}
+	return logs
 }
 
 // settled wants so many pods, endpoints and voters, and no more.

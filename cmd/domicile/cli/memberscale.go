@@ -53,7 +53,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 			return t.Done(cmd.OutOrStdout(), "StatefulSet %s may have %d replicas now.", args[0], replicas)
 		},
 	}
-	cmd.Flags().StringVar(&account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` with the pod's token, ca.crt and namespace")
+	serviceAccountFlag(cmd, &account)
 	cmd.Flags().StringVar(&serverName, "server-name", "", "host name in the region's certificate (default: the host of --url)")
 	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Minute, "for how long to try")
 	return cmd

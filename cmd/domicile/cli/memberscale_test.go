@@ -52,9 +52,14 @@ func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
 	}
 	mux.HandleFunc("POST /api/v1/leader/transfer", func(w http.ResponseWriter, r *http.Request) { change(w, "lead "+r.FormValue("to")) })
 	mux.HandleFunc("PATCH "+claims+"data-us-0", func(w http.ResponseWriter, r *http.Request) {
-		var note sizeNote
+		var note struct {
+			Metadata struct{ Annotations map[string]string }
+		}
 		_ = json.NewDecoder(r.Body).Decode(&note)
-		change(w, fmt.Sprint("note ", note.Metadata.Annotations.Nodes))
+		if note.Metadata.Annotations["helm.sh/resource-policy"] != "keep" {
+			t.Errorf("the annotations %v let Helm delete the first claim", note.Metadata.Annotations)
+		}
+		change(w, "note "+note.Metadata.Annotations["domicile/nodes"])
 	})
 	mux.HandleFunc("GET "+claims+"data-us-0", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"metadata": {"annotations": {"domicile/nodes": "%d"}}}`, c.noted)

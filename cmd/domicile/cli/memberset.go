@@ -2,58 +2,32 @@ package cli
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
-
-	"domicile/internal/seal"
 )
 
-// statefulSet is the small Kubernetes client that member scale uses from inside a pod.
+// statefulSet is the StatefulSet that member scale prepares, with its volume claims.
 type statefulSet struct {
-	kubernetes      *client
-	namespace, name string
+	*kubernetes
+	name string
 }
 
 func openStatefulSet(name, account string) (*statefulSet, error) {
-	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
-	if host == "" || port == "" {
-		return nil, Usagef("this command runs in a pod of Kubernetes; elsewhere, use member remove and member allow")
-	}
 	if name == "" || url.PathEscape(name) != name {
 		return nil, Usagef("%q is not the name of a StatefulSet", name)
 	}
-	files := make(map[string]string)
-	for _, file := range []string{"token", "ca.crt", "namespace"} {
-		content, err := os.ReadFile(filepath.Join(account, file))
-		if err != nil {
-			return nil, fmt.Errorf("read the service account: %w", err)
-		}
-		files[file] = strings.TrimSpace(string(content))
+	k, err := openKubernetes(account, "this command runs in a pod of Kubernetes; elsewhere, use member remove and member allow")
+	if err != nil {
+		return nil, err
 	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM([]byte(files["ca.crt"])) {
-		return nil, fmt.Errorf("read the service account: ca.crt in %s holds no certificate", account)
-	}
-	c := newClient("https://"+net.JoinHostPort(host, port), seal.NewSecret(files["token"]))
-	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	return &statefulSet{kubernetes: c, namespace: files["namespace"], name: name}, nil
+	return &statefulSet{kubernetes: k, name: name}, nil
 }
 
 func (s *statefulSet) node(ordinal int) string { return s.name + "-" + strconv.Itoa(ordinal) }
 
-func (s *statefulSet) claim(ordinal int) string {
-	return "/api/v1/namespaces/" + s.namespace + "/persistentvolumeclaims/data-" + s.node(ordinal)
-}
+func (s *statefulSet) claim(ordinal int) string { return s.claimPath("data-" + s.node(ordinal)) }
 
 // replicas is 0 before the StatefulSet exists: some tools run the hooks of upgrades at installation, too.
 func (s *statefulSet) replicas(ctx context.Context) (int, error) {
@@ -68,6 +42,9 @@ type sizeNote struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
+			// Policy keeps Helm from deleting the claim. A revision that restores lists the claim, so after a failed rollback
+			// to it, Helm takes the claim for its own, even if the StatefulSet has replaced it since.
+			Policy string `json:"helm.sh/resource-policy"`
 		} `json:"annotations"`
 	} `json:"metadata"`
 }
@@ -75,6 +52,7 @@ type sizeNote struct {
 func (s *statefulSet) noteSize(ctx context.Context, nodes int) error {
 	var note sizeNote
 	note.Metadata.Annotations.Nodes = nodes
+	note.Metadata.Annotations.Policy = "keep"
 	_, err := s.call(ctx, http.MethodPatch, s.claim(0), note, new(sizeNote))
 	return err
 }
@@ -93,32 +71,4 @@ func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
 		return fmt.Errorf("the old volume of %s is being deleted", s.node(ordinal))
 	}
 	return err
-}
-
-func (s *statefulSet) call(ctx context.Context, method, path string, patch, out any) (found bool, err error) {
-	req, err := s.kubernetes.request(ctx, method, path, patch)
-	if err != nil {
-		return false, err
-	}
-	if patch != nil {
-		req.Header.Set("Content-Type", "application/merge-patch+json")
-	}
-	resp, err := s.kubernetes.http.Do(req)
-	if err != nil {
-		return false, err
-	}
-	defer resp.Body.Close()
-	answer := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer))
-	switch {
-	case resp.StatusCode == http.StatusNotFound:
-		return false, nil
-	case resp.StatusCode >= http.StatusMultipleChoices:
-		var refusal struct{ Message string }
-		_ = answer.Decode(&refusal) // otherwise the status is enough
-		return false, fmt.Errorf("%s %s: Kubernetes answered %s: %s", method, path, resp.Status, visible(refusal.Message))
-	}
-	if err := answer.Decode(out); err != nil {
-		return false, fmt.Errorf("read the answer of Kubernetes: %w", err)
-	}
-	return true, nil
 }

@@ -19,6 +19,7 @@ func newRestoreCommand() *cobra.Command {
 	out := new(Output)
 	var file, backup, from, data string
 	var yes bool
+	var guard claimGuard
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE --from NAME|--backup FILE|--from-data DIR",
 		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: Arguments(cobra.NoArgs),
@@ -39,6 +40,9 @@ func newRestoreCommand() *cobra.Command {
 			}
 			cfg, err := config.Load(file)
 			if err != nil {
+				return err
+			}
+			if err := guard.check(cmd.Context()); err != nil {
 				return err
 			}
 			next := [][]string{{"data directory", cfg.DataDir}, {"next", "start this node, then the others with empty data directories"},
@@ -68,6 +72,7 @@ func newRestoreCommand() *cobra.Command {
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a node that is stopped")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before --from-data founds the region again")
+	guard.addFlags(cmd)
 	out.Flag(cmd)
 	return cmd
 }

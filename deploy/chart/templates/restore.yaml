@@ -10,9 +10,12 @@
 {{- if and $restore.survivor (not $copy) (ne $restore.survivor $node) }}
 {{- fail (printf "restore.survivor must be the name of a pod, such as %s" $node) }}
 {{- end }}
-{{- range without $others $restore.survivor }}
-{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s" .) }}
-{{- fail (printf "the claim data-%s still exists, and its data could continue the old region beside the restored one" .) }}
+{{- $absent := list }}
+{{- range without $others $restore.survivor }}{{ $absent = append $absent (printf "data-%s" .) }}{{ end }}
+{{- /* This refuses early, before any pod stops. The Job checks again, because neither a rollback nor Argo CD runs a lookup. */}}
+{{- range $absent }}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace . }}
+{{- fail (printf "the claim %s still exists, and its data could continue the old region beside the restored one" .) }}
 {{- end }}
 {{- end }}
 {{- if and (ne ($restore.survivor | default "") $node) (not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s" $node))) }}
@@ -34,6 +37,27 @@ spec:
   {{- include "domicile.claim" . | nindent 2 }}
 {{- end }}
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- include "domicile.metadata" (list . "restore") | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+    resourceNames: {{ toJson $absent }}
+---
+# The Job runs with the nodes' service account, which may be what opens the backup location or the key ring.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "domicile.metadata" (list . "restore") | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name }}-restore}
+subjects:
+  - kind: ServiceAccount
+    name: {{ .Values.serviceAccountName | default "default" | quote }}
+    namespace: {{ quote .Release.Namespace }}
+---
 # This is no hook: Helm would wait for the claim first, and most claims are bound only when a pod uses them.
 apiVersion: batch/v1
 kind: Job
@@ -46,7 +70,7 @@ spec:
       {{- include "domicile.nodeMetadata" (list . "restore") | nindent 6 }}
     spec:
       {{- include "domicile.jobPod" . | nindent 6 }}
-      {{- include "domicile.nodePod" . | nindent 6 }}
+      {{- include "domicile.nodePod" . | fromYaml | merge (dict "automountServiceAccountToken" true) | toYaml | nindent 6 }}
       containers:
         - name: restore
           {{- include "domicile.container" . | nindent 10 }}
@@ -54,6 +78,7 @@ spec:
           args:
             - restore
             - --config=/etc/domicile/domicile.yaml
+            - --unless-claims={{ join "," $absent }}
             {{- if $restore.survivor }}
             - --from-data={{ $copy | ternary "/var/lib/survivor" "/var/lib/domicile" }}/data
             - --yes

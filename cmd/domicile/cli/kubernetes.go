@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/seal"
+)
+
+// kubernetes is the small client of the Kubernetes API that the Helm chart's Jobs use from inside a pod.
+type kubernetes struct {
+	api       *client
+	namespace string
+}
+
+func serviceAccountFlag(cmd *cobra.Command, account *string) {
+	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` with the pod's token, ca.crt and namespace")
+}
+
+// openKubernetes reads the service account in a directory. Outside of a pod, it returns the usage error notInPod.
+func openKubernetes(account, notInPod string) (*kubernetes, error) {
+	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
+	if host == "" || port == "" {
+		return nil, Usagef("%s", notInPod)
+	}
+	files := make(map[string]string)
+	for _, file := range []string{"token", "ca.crt", "namespace"} {
+		content, err := os.ReadFile(filepath.Join(account, file))
+		if err != nil {
+			return nil, fmt.Errorf("read the service account: %w", err)
+		}
+		files[file] = strings.TrimSpace(string(content))
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM([]byte(files["ca.crt"])) {
+		return nil, fmt.Errorf("read the service account: ca.crt in %s holds no certificate", account)
+	}
+	c := newClient("https://"+net.JoinHostPort(host, port), seal.NewSecret(files["token"]))
+	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
+	return &kubernetes{api: c, namespace: files["namespace"]}, nil
+}
+
+func (k *kubernetes) claimPath(name string) string {
+	return "/api/v1/namespaces/" + k.namespace + "/persistentvolumeclaims/" + name
+}
+
+func (k *kubernetes) call(ctx context.Context, method, path string, patch, out any) (found bool, err error) {
+	req, err := k.api.request(ctx, method, path, patch)
+	if err != nil {
+		return false, err
+	}
+	if patch != nil {
+		req.Header.Set("Content-Type", "application/merge-patch+json")
+	}
+	resp, err := k.api.http.Do(req)
+	if err != nil {
+		return false, err
+	}
+	defer resp.Body.Close()
+	answer := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer))
+	switch {
+	case resp.StatusCode == http.StatusNotFound:
+		return false, nil
+	case resp.StatusCode >= http.StatusMultipleChoices:
+		var refusal struct{ Message string }
+		_ = answer.Decode(&refusal) // otherwise the status is enough
+		return false, fmt.Errorf("%s %s: Kubernetes answered %s: %s", method, path, resp.Status, visible(refusal.Message))
+	}
+	if err := answer.Decode(out); err != nil {
+		return false, fmt.Errorf("read the answer of Kubernetes: %w", err)
+	}
+	return true, nil
+}

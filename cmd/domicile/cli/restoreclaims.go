@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"domicile/internal/pause"
+)
+
+// claimGuard refuses a restore on Kubernetes while stopped nodes still have their volumes. The chart's own check is not enough,
+// because a rollback creates the Job again without rendering the chart.
+type claimGuard struct {
+	claims  []string
+	account string
+	timeout time.Duration
+}
+
+func (g *claimGuard) addFlags(cmd *cobra.Command) {
+	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil, "in a pod of Kubernetes, refuse if a volume claim with one of these `names` exists")
+	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute, "for how long --unless-claims tries to reach Kubernetes")
+	serviceAccountFlag(cmd, &g.account)
+}
+
+// check returns an error unless Kubernetes confirms that none of the claims exists.
+func (g *claimGuard) check(ctx context.Context) error {
+	if len(g.claims) == 0 {
+		return nil
+	}
+	for _, name := range g.claims {
+		if name == "" || url.PathEscape(name) != name {
+			return Usagef("%q is not the name of a volume claim", name)
+		}
+	}
+	k, err := openKubernetes(g.account, "--unless-claims works only in a pod of Kubernetes")
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, g.timeout)
+	defer cancel()
+	var existing []string
+	for _, name := range g.claims {
+		found, err := claimExists(ctx, k, name)
+		if err != nil {
+			return fmt.Errorf("nothing was restored, because the claim %s could not be checked: %w", name, err)
+		}
+		if found {
+			existing = append(existing, name)
+		}
+	}
+	if len(existing) > 0 {
+		return fmt.Errorf("nothing was restored, because other nodes still have volume claims (%s), and could continue the old region "+
+			"beside the restored one; after a rollback, keep the claims and start the region again", strings.Join(existing, ", "))
+	}
+	return nil
+}
+
+// claimExists retries until ctx ends, because the Job's permissions are new and take a moment to apply.
+func claimExists(ctx context.Context, k *kubernetes, name string) (bool, error) {
+	var last error
+	for {
+		found, err := k.call(ctx, http.MethodGet, k.claimPath(name), nil, new(struct{}))
+		if err == nil {
+			return found, nil
+		}
+		if last == nil || ctx.Err() == nil {
+			last = err
+		}
+		if pause.For(ctx, time.Second) != nil {
+			return false, last
+		}
+	}
+}
