@@ -24,7 +24,7 @@ func (t *Transport) TimeoutNow(
 		*resp = response
 		return err
 	case <-time.After(successorTimeout):
-		return errors.New("the successor does not answer")
+		return errors.New("the successor does not respond")
 	}
 }
 

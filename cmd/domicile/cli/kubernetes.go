@@ -68,17 +68,17 @@ func (k *kubernetes) call(ctx context.Context, method, path string, patch, out a
 		return false, err
 	}
 	defer resp.Body.Close()
-	answer := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer))
+	body := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer))
 	switch {
 	case resp.StatusCode == http.StatusNotFound:
 		return false, nil
 	case resp.StatusCode >= http.StatusMultipleChoices:
 		var refusal struct{ Message string }
-		_ = answer.Decode(&refusal) // otherwise the status is enough
-		return false, fmt.Errorf("%s %s: Kubernetes answered %s: %s", method, path, resp.Status, visible(refusal.Message))
+		_ = body.Decode(&refusal) // Without a message, the status is enough.
+		return false, fmt.Errorf("%s %s: Kubernetes returned %s: %s", method, path, resp.Status, visible(refusal.Message))
 	}
-	if err := answer.Decode(out); err != nil {
-		return false, fmt.Errorf("read the answer of Kubernetes: %w", err)
+	if err := body.Decode(out); err != nil {
+		return false, fmt.Errorf("decode the response from Kubernetes: %w", err)
 	}
 	return true, nil
 }
