@@ -144,12 +144,12 @@ func (k *Keeper) prune(ctx context.Context, lineage Lineage) error {
 	var own []Backup
 	unread := make(map[Backup]error)
 	for _, b := range c.unkept() {
+		if b.At.Before(lineage.Since.Truncate(time.Second)) {
+			continue // It is older than this ledger.
+		}
 		switch l, err := k.label(ctx, b.Name); {
-		case errors.Is(err, errArchived):
-			// It will never be readable, and erased people must not stay in it forever.
-			if !b.At.Before(lineage.Since.Truncate(time.Second)) {
-				own = append(own, b)
-			}
+		case errors.Is(err, errArchived): // It will never be readable, and erased people must not stay in it forever.
+			own = append(own, b)
 		case b.At.Unix() == k.proven.Load(), damaged(err), err == nil && k.ofLedger(l, lineage):
 			own = append(own, b)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):

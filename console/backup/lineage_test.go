@@ -227,6 +227,18 @@ func TestKeeper_ledgerBehindTheBackupsDeletesNone(t *testing.T) {
 	empty.wantFiles(t, backups)
 }
 
+// An earlier release bootstrapped the empty ledger, which has more changes than the lost one by the time it is upgraded.
+func TestKeeper_keepsBackupsThatAreOlderThanAnUpgradedLedger(t *testing.T) {
+	lost := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	lost.lineage, lost.seq = Lineage{}, 40
+	lost.runHours(t, 3)
+	backups := lost.files(t)
+	empty := lost.successor()
+	empty.lineage, empty.seq = Lineage{}, 50
+	empty.runHours(t, 5)
+	empty.wantFiles(t, backups)
+}
+
 func TestKeeper_deletesExpiredBackupsThatAreArchived(t *testing.T) {
 	w, backups := lostRegion(t)
 	w.Place = faulty{w.Place, func(op, name string) error {
