@@ -184,21 +184,6 @@ func (n *Node) setSplit(s subject, index uint64) bool {
 	return true
 }
 
-// withhold blocks a request to a follower whose log ends at an index, for as long as this node leads in a dispute about a later
-// entry. It does not fail the request, because raft would then wait for up to ten seconds after the dispute.
-//
-// A voter that lacks the disputed entry would copy this node's version and give it a majority, although this node may lead only
-// by chance. That is for the operator to decide.
-func (n *Node) withhold(followerIndex uint64) error {
-	for followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0 {
-		if n.raft.State() != raft.Leader {
-			return errDisputed
-		}
-		time.Sleep(disputeInterval)
-	}
-	return nil
-}
-
 // exclude takes this node out of service for good. The process goes on, so that it can report why.
 func (n *Node) exclude(ctx context.Context, reason string) {
 	exclusion := &storage.Exclusion{Incarnation: n.incarnation, Time: n.config.Now().UTC(), Reason: reason}

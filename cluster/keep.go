@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -14,6 +15,9 @@ import (
 	"domicile/fsm/wire"
 	"domicile/internal/pause"
 )
+
+// catchUpTimeout is how long Keep waits for a running voter to copy the log, if a majority can be reached without that voter.
+const catchUpTimeout = 3 * time.Second
 
 // Keep decides for the data of one voter when nodes differ and no version has a majority. id is a node's name or a Member.ID.
 // That node becomes the leader and demotes other voters until its version has a majority. The nodes that differ then exclude
@@ -76,12 +80,13 @@ func (n *Node) prevail(ctx context.Context, id, actor string) error {
 	if n.divergence.splitAt(s).Load() == 0 {
 		return nil // An earlier request has done it.
 	}
-	for n.divergence.splitAt(s).Load() != 0 {
-		if err := n.demoteNext(ctx, s); err != nil {
+	// A voter that starts to copy the log now may end the dispute even if this request fails.
+	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
+	for caughtUpBy := time.Now().Add(catchUpTimeout); n.divergence.splitAt(s).Load() != 0; {
+		if err := n.demoteNext(ctx, s, caughtUpBy); err != nil {
 			return err
 		}
 	}
-	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
 	if _, err := n.Propose(ctx, command.Command{Actor: actor, Payload: &command.KeepNode{Name: n.identity.Node}}); err != nil {
 		n.logger.Error("record the choice in the audit log", "error", err)
 	}
@@ -121,7 +126,7 @@ func (n *Node) dropLog(ctx context.Context) error {
 }
 
 // demoteNext takes one step: it waits for a node, demotes a voter, or ends the dispute if this node has a majority.
-func (n *Node) demoteNext(ctx context.Context, s subject) error {
+func (n *Node) demoteNext(ctx context.Context, s subject, caughtUpBy time.Time) error {
 	own, ok := n.arguable(s)
 	if term, _ := n.leadership.term(); term == 0 || !ok {
 		return waitFor(ctx, n.identity.Node)
@@ -134,19 +139,20 @@ func (n *Node) demoteNext(ctx context.Context, s subject) error {
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has other data than %s", n.identity.Node)
 	}
-	for _, member := range n.participants(ctx) {
+	members := n.participants(ctx)
+	if ctx.Err() != nil { // The voters are silent because the request has ended.
+		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
+	}
+	for _, member := range members {
 		switch {
 		case !slices.Contains(poll.Silent(), member.ID):
 		case s == subjectState:
 			// It would get its vote back without being compared, and could outvote this node later.
 			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
 				"otherwise start it, or remove it", member.Node)
-		case member.State == directory.MemberUp:
-			return waitFor(ctx, member.Node) // It is copying this node's log, and the majority may need it.
+		case member.State == directory.MemberUp && (poll.Verdict() == agreement.Inconclusive || time.Now().Before(caughtUpBy)):
+			return waitFor(ctx, member.Node) // It is copying this node's log. If no other voter responds, the majority needs it.
 		}
-	}
-	if ctx.Err() != nil { // The voters are silent because the request has ended.
-		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
 	}
 	demoted := raft.ServerID(poll.NextDemotion())
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {

@@ -80,6 +80,15 @@ func (w *world) mustServeNothing(m *machine) {
 	}
 }
 
+func (w *world) mustRecordKeep(reader, kept *machine) {
+	w.t.Helper()
+	if !slices.ContainsFunc(slices.Collect(reader.node().FSM().View().RegionAudit()), func(row *directory.AuditRow) bool {
+		return row.Event == "member.kept" && row.Subject == kept.name && row.Actor == "operator"
+	}) {
+		w.t.Error("the audit log does not have the choice")
+	}
+}
+
 func (w *world) replace(machines ...*machine) {
 	w.t.Helper()
 	for _, m := range machines {
@@ -250,11 +259,7 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
 		w.mustServe(15*time.Second, leader, absent)
-		if !slices.ContainsFunc(slices.Collect(absent.node().FSM().View().RegionAudit()), func(row *directory.AuditRow) bool {
-			return row.Event == "member.kept" && row.Subject == leader.name && row.Actor == "operator"
-		}) {
-			w.t.Error("the audit log does not have the choice")
-		}
+		w.mustRecordKeep(absent, leader)
 	})
 }
 

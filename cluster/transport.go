@@ -20,7 +20,7 @@ type transport struct {
 	hush     *hush
 	starts   *headStarts
 	contacts contacts
-	withhold func(followerIndex uint64) error
+	node     *Node
 	pace     time.Duration // between a follower's last answer and the next heartbeat
 }
 
@@ -42,7 +42,7 @@ func newTransport(n *Node) *transport {
 	return &transport{
 		Transport: fixed,
 		hush:      hush,
-		withhold:  n.withhold,
+		node:      n,
 		pace:      min(n.config.Timing.Heartbeat/4, maxAge/2),
 		starts:    newHeadStarts(fixed.AppendEntries, hush.answered),
 	}
@@ -53,10 +53,8 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 	if isHeartbeat(args) { // raft sends up to ten in each timeout, and they are most of what an idle region costs
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.pace)))
 	}
-	if len(args.Entries) > 0 {
-		if err := t.withhold(args.PrevLogEntry); err != nil {
-			return err
-		}
+	if err := t.node.withholdEntries(id, to, args); err != nil {
+		return err
 	}
 	raftfix.BoundCommit(args)
 	if t.hush.hold(id, args) {
@@ -75,7 +73,7 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 func (t *transport) InstallSnapshot(
 	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
-	if err := t.withhold(0); err != nil {
+	if err := t.node.withhold(0); err != nil {
 		return err
 	}
 	return t.Transport.InstallSnapshot(id, to, args, resp, data)

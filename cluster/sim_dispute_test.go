@@ -1,0 +1,103 @@
+package cluster_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster"
+	"domicile/fsm/directory"
+)
+
+// loseResponses delivers entries to a machine if deliver says so, and never lets the leader see the response.
+func loseResponses(to *machine, deliver func() bool) fault {
+	return fault{request: func(m message, send func() error) error {
+		if args, ok := m.args.(*raft.AppendEntriesRequest); !ok || m.to != to.name || len(args.Entries) == 0 {
+			return send()
+		}
+		if deliver() {
+			_ = send()
+		}
+		return errDropped
+	}}
+}
+
+func TestDivergence_voterWhoseResponseWasLostBreaksTheTie(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, witness := w.three()
+		log, fork := witness.node().Raft(), leader.node().Raft().LastIndex()+1
+		heal := w.faults.add(loseResponses(witness, func() bool { return log.LastIndex() < fork }))
+		w.forkLog([]*machine{odd})
+		w.await("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })
+		w.kill(witness)
+		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, odd)
+		time.Sleep(time.Second)
+		heal()
+		w.revive(witness)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.mustServe(time.Second, leader, witness)
+	})
+}
+
+func TestDivergence_operatorKeepsANodeWhoseResponsesWereLost(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, kept, witness := w.three()
+		deliver := w.faults.add(dropEntries(func(m message) bool { return m.to == kept.name }))
+		w.forkLog([]*machine{kept})
+		w.kill(witness)
+		heal := w.faults.add(loseResponses(kept, func() bool { return true }))
+		deliver()
+		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, kept)
+		time.Sleep(time.Second)
+		heal()
+		time.Sleep(15 * time.Second)
+		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader)
+	})
+}
+
+func TestDivergence_keepWorksBesideAVoterWithAFullDisk(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, odd, full := w.three()
+		w.faults.add(fullDisk(full))
+		w.forkLog([]*machine{odd})
+		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, odd)
+		if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.mustServe(time.Second, leader)
+	})
+}
+
+func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
+		leader, odd, behind := w.three()
+		w.kill(behind)
+		for range 5 {
+			w.mustServe(time.Second, leader)
+		}
+		w.forkLog([]*machine{odd})
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, odd)
+		must(leader.node().Raft().Snapshot().Error())
+		time.Sleep(time.Second)
+		w.faults.add(fault{request: func(m message, send func() error) error {
+			if _, ok := m.args.(*raft.InstallSnapshotRequest); ok {
+				time.Sleep(25 * time.Second)
+			}
+			return send()
+		}})
+		w.revive(behind)
+		time.Sleep(15 * time.Second)
+		if err := odd.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.mustRecordKeep(leader, leader)
+		w.mustServe(time.Minute, behind)
+	})
+}

@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// withholds reports whether this node, as the leader, must send nothing to a follower whose log ends at an index.
+//
+// A voter that lacks the disputed entry would copy this node's version and give it a majority, although this node may lead only
+// by chance. That is for the operator to decide.
+func (n *Node) withholds(followerIndex uint64) bool {
+	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
+}
+
+// withhold blocks a request for as long as withholds is true. It does not fail the request, because raft would then wait for up to
+// ten seconds after the dispute.
+func (n *Node) withhold(followerIndex uint64) error {
+	for n.withholds(followerIndex) {
+		if n.raft.State() != raft.Leader {
+			return errDisputed
+		}
+		time.Sleep(disputeInterval)
+	}
+	return nil
+}
+
+// withholdEntries blocks a request with entries, unless the follower already has the disputed entry. The request does not show
+// that if the follower's response was lost, so an empty request probes the follower's log first.
+func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) error {
+	if len(args.Entries) == 0 || !n.withholds(args.PrevLogEntry) {
+		return nil
+	}
+	var disputed raft.Log
+	if n.storage.Logs.GetLog(n.divergence.disputedAt.Load(), &disputed) == nil { // A snapshot may have replaced the entry.
+		probe := raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term, PrevLogEntry: disputed.Index, PrevLogTerm: disputed.Term}
+		var response raft.AppendEntriesResponse
+		if err := n.transport.Transport.AppendEntries(id, to, &probe, &response); err != nil || response.Success {
+			return err
+		}
+	}
+	return n.withhold(args.PrevLogEntry)
+}
