@@ -54,7 +54,7 @@ func dispatch() error {
 	var counts string
 	flag.StringVar(&s.binary, "binary", "bin/domicile", "the domicile binary")
 	flag.StringVar(&s.beside, "beside", "", "the binary of another release, to compare each row with; takes twice as long")
-	flag.IntVar(&s.rounds, "rounds", 5, "interleaved rounds at 64 clients; other client counts take half as many")
+	flag.IntVar(&s.rounds, "rounds", 5, "interleaved rounds at 64 clients, and of the group of everybody; other client counts take half as many")
 	flag.DurationVar(&s.cell, "cell", time.Second, "how long each cell runs")
 	flag.StringVar(&counts, "clients", "1,16,64,256", "client counts")
 	flag.IntVar(&s.people, "people", 20_000, "users in the directory")

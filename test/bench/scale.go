@@ -56,7 +56,7 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 	if slices.ContainsFunc(largeNames(), func(name string) bool {
 		return s.wants(name) && name != large+largeMemory && name != large+largeRestart
 	}) {
-		if err := all.each(func(p *product) error { return groupEverybody(ctx, w, p) }); err != nil {
+		if err := measureGroups(ctx, w, all, max(largeRounds, s.rounds)); err != nil {
 			return err
 		}
 		if err := measureLarge(ctx, w, all, s); err != nil {
@@ -182,33 +182,6 @@ func awaitSnapshots(ctx context.Context, r *region.Region) error {
 		}
 	}
 	return nil
-}
-
-// groupEverybody makes the groups that the rows need, and measures the last one: how long it takes, and how long others wait.
-func groupEverybody(ctx context.Context, w io.Writer, p *product) (err error) {
-	if p.large, err = p.group("group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
-		return err
-	}
-	others, err := p.others(ctx)
-	if err != nil {
-		return err
-	}
-	alone := others.during(func() { time.Sleep(2 * time.Second) })
-	var took time.Duration
-	beside := others.during(func() {
-		began := time.Now()
-		p.everybody, err = p.group("group of everybody", p.users)
-		took = time.Since(began)
-	})
-	if err := errors.Join(err, alone.err, beside.err); err != nil {
-		return fmt.Errorf("%s: %w", largeGroup, err)
-	}
-	fmt.Fprintf(w, "%s%s, of %d: created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), took.Seconds(), bound{most: 1}.verdict(took.Seconds()))
-	worst := float64(beside.worst) / 1e6
-	p.note(large+largeGroup, took.Seconds())
-	p.note(large+largeGroup+", wait of others", worst)
-	_, err = fmt.Fprintf(w, "the longest wait of others meanwhile: %.0f ms, wanted %s; %.0f ms before\n", worst, bound{most: 50}.verdict(worst), float64(alone.worst)/1e6)
-	return err
 }
 
 const (
