@@ -132,11 +132,14 @@ func (m *membership) wayBack() string {
 
 // noteJoined takes the mark away once this node is a member. It is called before the node says that it is ready, so that one which is
 // removed right afterwards does not join again.
+//
+// The node's own log is no proof, because the next leader may lack the entry. A vote is proof: it follows a committed entry.
 func (m *membership) noteJoined() {
 	if !m.joining.Load() {
 		return
 	}
-	if _, member := m.entry(); !member || !m.joining.CompareAndSwap(true, false) {
+	entry, member := m.entry()
+	if !member || entry.Suffrage != raft.Voter && !m.admitted.Load() || !m.joining.CompareAndSwap(true, false) {
 		return
 	}
 	if err := m.stable.SetUint64(joiningKey, 0); err != nil {
@@ -151,12 +154,12 @@ func (m *membership) form(ctx context.Context) {
 	defer m.config.BootstrapCheck.report(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.removed() {
-		entry, member := m.entry()
 		m.noteJoined()
-		if member && peer.ParseAddress(entry.Address) == m.self {
+		entry, member := m.entry()
+		if member = member && !m.joining.Load(); member && peer.ParseAddress(entry.Address) == m.self {
 			return
 		}
-		if err := m.formOnce(ctx, member); err != nil {
+		if err := m.formOnce(ctx); err != nil {
 			text := "not a member yet"
 			if member {
 				text = "this node has another address, which the others have to learn"
@@ -170,9 +173,9 @@ func (m *membership) form(ctx context.Context) {
 
 // formOnce asks the seeds, and the members that this node knows, and acts on what they say. A member comes here when its
 // address has changed.
-func (m *membership) formOnce(ctx context.Context, member bool) error {
+func (m *membership) formOnce(ctx context.Context) error {
 	met, objected, failed := m.meetAll(ctx)
-	known := member
+	known := len(m.servers()) > 0
 	for _, i := range met {
 		known = known || i.members > 0
 	}
@@ -181,7 +184,9 @@ func (m *membership) formOnce(ctx context.Context, member bool) error {
 		check.report(nil, m.logger)
 		for _, i := range met {
 			if i.members > 0 && i.leader.ID != "" && i.leader.ID != m.self.ID {
-				return m.askToJoin(ctx, i.leader)
+				err := m.askToJoin(ctx, i.leader)
+				m.admitted.Store(err == nil)
+				return err
 			}
 		}
 		return errors.Join(errors.New("the members that answer have no leader"), failed)

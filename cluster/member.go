@@ -15,6 +15,7 @@ import (
 	"domicile/cluster/peer"
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
 
@@ -46,7 +47,8 @@ type membership struct {
 	disputedAt func() uint64 // Not 0 in a dispute, which new voters would decide by copying the leader.
 	logger     *slog.Logger
 
-	joining atomic.Bool // this node was never a member
+	joining  atomic.Bool // this node was never a member
+	admitted atomic.Bool // a leader has confirmed that it committed this node's entry
 
 	// tend's own:
 	steady map[raft.ServerID]time.Time          // members without a vote that keep up, since when
@@ -86,7 +88,8 @@ func (s *session) join(ctx context.Context, r *wire.Reader, _ *wire.Writer) erro
 // admit makes a node a member without a vote. A node that lost its data directory comes as another incarnation; its former
 // self is removed first, unless that still answers: then two machines use one certificate.
 func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
-	if term, _ := m.leadership.term(); term == 0 {
+	term, _ := m.leadership.term()
+	if term == 0 {
 		return errNotLeader
 	}
 	if m.disputedAt() != 0 && !listed(m.servers(), joiner.ID) {
@@ -98,7 +101,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 		present := peer.ParseAddress(server.Address)
 		switch {
 		case present == joiner:
-			return nil
+			return m.awaitCommit(ctx, term) // An earlier request may have timed out.
 		case present.ID == joiner.ID:
 			m.logger.Info("a member has a new address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 			return m.put(ctx, server.Suffrage, joiner)
@@ -114,6 +117,19 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	}
 	m.logger.Info("a node joins", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 	return m.put(ctx, raft.Nonvoter, joiner)
+}
+
+// awaitCommit waits until this node, as the leader of a term, has committed all entries that it has now.
+func (m *membership) awaitCommit(ctx context.Context, term uint64) error {
+	for last := m.raft.LastIndex(); m.raft.CommitIndex() < last; {
+		if err := pause.For(ctx, startInterval); err != nil {
+			return err
+		}
+	}
+	if m.raft.CurrentTerm() != term { // A later leader may have replaced them.
+		return errNotLeader
+	}
+	return nil
 }
 
 func (m *membership) put(ctx context.Context, suffrage raft.ServerSuffrage, member peer.Address) error {

@@ -354,6 +354,26 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 	})
 }
 
+// Only the old leader and the new node have the entry that adds that node.
+func TestSimulation_nodeWhoseJoinWasNotCommittedJoinsAgain(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		simulate(t, 1, func(w *world) {
+			leader, second, third := w.three()
+			added := w.addMachine()
+			heal := w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to != added.name }))
+			w.start(added)
+			w.await("the new node has the entry", time.Second, func() bool { return added.node() != nil && len(added.node().Members()) == 4 })
+			time.Sleep(300 * time.Millisecond)
+			w.kill(leader)
+			heal()
+			if restart {
+				w.restart(added)
+			}
+			w.mustServe(20*time.Second, second, third, added)
+		})
+	}
+}
+
 func voters(m *machine) (count int) {
 	for _, member := range m.node().Members() {
 		if member.Voter {
