@@ -150,8 +150,8 @@ func (n *Node) demoteNext(ctx context.Context, s subject, caughtUpBy time.Time) 
 			// It would get its vote back without being compared, and could outvote this node later.
 			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
 				"otherwise start it, or remove it", member.Node)
-		case member.State == directory.MemberUp && (poll.Verdict() == agreement.Inconclusive || time.Now().Before(caughtUpBy)):
-			return waitFor(ctx, member.Node) // It is copying this node's log. If no other voter responds, the majority needs it.
+		case member.State == directory.MemberUp && (!poll.CanDemote() || time.Now().Before(caughtUpBy)):
+			return waitFor(ctx, member.Node) // It is copying this node's log, and the majority may need it.
 		}
 	}
 	demoted := raft.ServerID(poll.NextDemotion())

@@ -101,3 +101,29 @@ func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 		w.mustServe(time.Minute, behind)
 	})
 }
+
+// Three of five voters run. Demoting the one that still lacks the entry would leave no majority.
+func TestDivergence_keepWaitsForAVoterThatTheMajorityNeeds(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.found(5)
+		leader := w.leader()
+		others := w.without(leader)
+		slow, odd, down := others[0], others[1], others[2:]
+		w.kill(slow)
+		w.mustServe(time.Second, leader)
+		w.forkLog([]*machine{odd, down[0]})
+		w.awaitDivergence(5*time.Second, directory.DivergenceDisputed, leader, odd)
+		time.Sleep(time.Second)
+		w.revive(slow)
+		time.Sleep(15 * time.Second)
+		for _, m := range down {
+			w.kill(m)
+		}
+		time.AfterFunc(6*time.Second, w.hold(func(m message) bool { return m.to == slow.name && !m.isHeartbeat() }))
+		if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.mustServe(time.Second, leader, slow)
+	})
+}

@@ -74,6 +74,9 @@ func (p Poll) Silent() (voters []string) {
 	return voters
 }
 
+// CanDemote reports whether the voters that responded are enough to commit the demotion of one that did not.
+func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.Silent()) >= majority(len(p.Votes)-1) }
+
 // NextDemotion returns a voter that must lose its vote for this node to get a majority. The verdict must be Split or
 // Inconclusive, and the node must be a voter.
 //
