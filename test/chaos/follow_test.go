@@ -22,6 +22,9 @@ func userEvent(id, what, user, name string) api.Event {
 func TestMirror_noticesWhatIsBroken(t *testing.T) {
 	ada, second := userEvent("5.0.0", "created", "ada", "0"), userEvent("6.0.0", "updated", "ada", "1")
 	there := userFact("1", "", "")
+	deleted := func(organization string, after time.Duration) api.Event {
+		return api.Event{ID: "9.0.0", Type: "organization.deleted", Organization: organization, Time: time.Now().Add(after)}
+	}
 	for name, tc := range map[string]struct {
 		events   []api.Event
 		next     string      // "": the last one
@@ -39,9 +42,14 @@ func TestMirror_noticesWhatIsBroken(t *testing.T) {
 		"another after a crash": {
 			events: []api.Event{ada}, lost: []api.Event{userEvent("4.0.0", "created", "alan", "0")}, want: "when it was asked again",
 		},
-		"the snapshot has another name": {events: []api.Event{ada, second}, snapshot: facts{"user ada": userFact("0", "", "")}, want: "the snapshot of 6.0.0 has"},
-		"the snapshot has more":         {events: []api.Event{ada, second}, snapshot: facts{"user ada": there, "user alan": ""}, want: `has "user alan"`},
-		"the snapshot has less":         {events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`},
+		"an organization is deleted before its events are read": {events: []api.Event{deleted("o", 0)}},
+		"it is deleted before its events are read again":        {events: []api.Event{deleted("o", 0)}, lost: []api.Event{ada}},
+		"it is deleted after a snapshot":                        {events: []api.Event{deleted("o", 0)}, snapshot: facts{"user ada": there}},
+		"another is deleted":                                    {events: []api.Event{deleted("p", 0)}, lost: []api.Event{ada}, want: "when it was asked again"},
+		"it is deleted only later":                              {events: []api.Event{deleted("o", time.Hour)}, lost: []api.Event{ada}, want: "when it was asked again"},
+		"the snapshot has another name":                         {events: []api.Event{ada, second}, snapshot: facts{"user ada": userFact("0", "", "")}, want: "the snapshot of 6.0.0 has"},
+		"the snapshot has more":                                 {events: []api.Event{ada, second}, snapshot: facts{"user ada": there, "user alan": ""}, want: `has "user alan"`},
+		"the snapshot has less":                                 {events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			score, err := newScore(filepath.Join(t.TempDir(), "history"))
@@ -56,6 +64,7 @@ func TestMirror_noticesWhatIsBroken(t *testing.T) {
 			}
 			page := api.Events{Events: tc.events, Next: cmp.Or(tc.next, tc.events[len(tc.events)-1].ID)}
 			m.take(&page)
+			m.reportDoubts()
 			found := score.turn()
 			if (found.faults > 0) != (tc.want != "") || !strings.Contains(strings.Join(found.examples, "\n"), tc.want) {
 				t.Errorf("faults: %q, want %q", found.examples, tc.want)

@@ -31,7 +31,16 @@ type mirror struct {
 	cursor string      // saved with the copy
 	lost   []api.Event // of the page that it had read when it crashed
 	ahead  *mirrored   // a snapshot that was read, until the copy has come as far
+	doubts []doubt
 	lags   []time.Duration
+}
+
+// doubt is a discrepancy that is a fault unless an organization had been deleted or moved by then. That event replaces the events of the
+// organization that were not read yet, and it comes later in the feed.
+type doubt struct {
+	organization string // "": any
+	at           time.Time
+	text         string
 }
 
 // mirrored is a region as of a place in its feed.
@@ -129,18 +138,18 @@ func (m *mirror) snapshot() {
 
 // take applies a page to the copy, and saves it with its cursor.
 func (m *mirror) take(page *api.Events) {
-	for i, event := range m.lost[:min(len(m.lost), len(page.Events))] {
-		if event.ID != page.Events[i].ID {
-			m.fault("after %s came %s, and %s when it was asked again", m.cursor, event.ID, page.Events[i].ID)
-		}
-	}
-	m.lost = nil
+	m.compareLost(page.Events)
 	m.compareAhead()
 	for i := range page.Events {
 		event := &page.Events[i]
 		m.advance(event.ID)
 		if err := m.has.apply(event); err != nil {
 			m.fault("%v", err)
+		}
+		if endsOrganization(event) {
+			m.doubts = slices.DeleteFunc(m.doubts, func(d doubt) bool {
+				return cmp.Or(d.organization, event.Organization) == event.Organization && !event.Time.After(d.at)
+			})
 		}
 		m.compareAhead()
 		m.lags = append(m.lags, time.Since(event.Time))
@@ -151,6 +160,18 @@ func (m *mirror) take(page *api.Events) {
 	if page.Next != m.cursor {
 		m.fault("ORDER: after %s the feed goes on at %s", m.cursor, page.Next)
 	}
+}
+
+// compareLost checks that a page that was requested again begins with the same events.
+func (m *mirror) compareLost(again []api.Event) {
+	for _, event := range m.lost {
+		if len(again) > 0 && again[0].ID == event.ID {
+			again = again[1:]
+		} else {
+			m.doubt(event.Organization, "after %s came %s, but not when it was asked again", m.cursor, event.ID)
+		}
+	}
+	m.lost = nil
 }
 
 // advance goes to the place of the next event.
@@ -164,7 +185,7 @@ func (m *mirror) advance(next string) {
 		m.fault("ORDER: after %s came %s", m.cursor, next)
 	}
 	if m.ahead != nil && m.ahead.place.Before(to) {
-		m.fault("a snapshot leads to %s, where no event is", events.Cursor(m.ahead.place))
+		m.doubt("", "a snapshot leads to %s, where no event is", events.Cursor(m.ahead.place))
 		m.ahead = nil
 	}
 	m.cursor = next
@@ -177,13 +198,25 @@ func (m *mirror) compareAhead() {
 	}
 	for id, want := range m.ahead.regionFacts {
 		for _, difference := range m.has[id].differences(want) {
-			m.fault("the snapshot of %s %s", m.cursor, difference)
+			m.doubt(id, "the snapshot of %s %s", m.cursor, difference)
 		}
 	}
 	m.has, m.ahead = m.ahead.regionFacts, nil
 }
 
 func (m *mirror) fault(format string, args ...any) { m.side.score.fault("MIRROR: "+format, args...) }
+
+func (m *mirror) doubt(organization, format string, args ...any) {
+	m.doubts = append(m.doubts, doubt{organization, time.Now(), fmt.Sprintf(format, args...)})
+}
+
+// reportDoubts reports the discrepancies that no deletion has explained. The mirror must be at the end of the feed.
+func (m *mirror) reportDoubts() {
+	for _, d := range m.doubts {
+		m.fault("%s", d.text)
+	}
+	m.doubts = nil
+}
 
 // catchUp reads all that there is, while nobody writes.
 func (m *mirror) catchUp(ctx context.Context) {
@@ -200,6 +233,7 @@ func (m *mirror) catchUp(ctx context.Context) {
 		heard = time.Now()
 		m.take(&page)
 		if len(page.Events) == 0 {
+			m.reportDoubts()
 			return
 		}
 	}
@@ -219,14 +253,18 @@ type regionFacts map[string]facts
 type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
+	if endsOrganization(e) { // The mirror may not know the organization, because this event replaces its unread ones.
+		delete(r, e.Organization)
+		return nil
+	}
 	if r[e.Organization] == nil {
 		r[e.Organization] = facts{}
 	}
-	err := r[e.Organization].apply(e)
-	if e.Type == "organization.deleted" || e.Type == "organization.moved" { // with all that was in it
-		delete(r, e.Organization)
-	}
-	return err
+	return r[e.Organization].apply(e)
+}
+
+func endsOrganization(e *api.Event) bool {
+	return e.Type == "organization.deleted" || e.Type == "organization.moved"
 }
 
 // apply changes the facts as an event says. It is an error if the event cannot follow those before it.
