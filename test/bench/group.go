@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -24,7 +25,7 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	err := all.each(func(p *product) (err error) {
 		r := new(groupRounds)
 		results[p] = r
-		if p.large, err = p.group("group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
+		if p.large, err = p.group(p.host(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
 			return err
 		}
 		if r.others, err = p.others(ctx); err != nil {
@@ -34,7 +35,7 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 		return r.idle.err
 	})
 	for round := 0; err == nil && round < rounds; round++ {
-		err = all.inTurn(round).each(func(p *product) error { return results[p].measure(p) })
+		err = all.inTurn(round).each(func(p *product) error { return results[p].measure(ctx, p) })
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", largeGroup, err)
@@ -42,8 +43,14 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	return all.each(func(p *product) error { return results[p].report(w, p) })
 }
 
-// measure replaces the group of everybody.
-func (r *groupRounds) measure(p *product) (err error) {
+// measure replaces the group of everybody. The request always goes to a follower, because forwarding affects its time, and the
+// products that are compared have different leaders.
+func (r *groupRounds) measure(ctx context.Context, p *product) error {
+	leader, err := p.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	follower := p.host(slices.Index(p.Nodes, leader) + 1)
 	if p.everybody != "" {
 		if err := p.deleteGroup(p.everybody); err != nil {
 			return err
@@ -52,7 +59,7 @@ func (r *groupRounds) measure(p *product) (err error) {
 	var seconds float64
 	waited := r.others.during(func() {
 		began := time.Now()
-		p.everybody, err = p.group("group of everybody", p.users)
+		p.everybody, err = p.group(follower, "group of everybody", p.users)
 		seconds = time.Since(began).Seconds()
 	})
 	worst := float64(waited.worst) / 1e6

@@ -48,10 +48,10 @@ func startProduct(ctx context.Context, binary, dir string, people int) (*product
 	if p.users, err = p.fill(people); err != nil {
 		return p, fmt.Errorf("fill with %d users: %w", people, err)
 	}
-	if p.small, err = p.group("small", p.users[:min(len(p.users), 10)]); err != nil {
+	if p.small, err = p.group(p.host(0), "small", p.users[:min(len(p.users), 10)]); err != nil {
 		return p, err
 	}
-	p.large, err = p.group("large", p.users[:min(len(p.users), 10_000)])
+	p.large, err = p.group(p.host(0), "large", p.users[:min(len(p.users), 10_000)])
 	return p, err
 }
 
@@ -175,12 +175,12 @@ func (p *product) post(c *conn, endpoint string, resource []byte) (string, error
 	return string(body[at+len(mark) : at+len(mark)+36]), nil
 }
 
-func (p *product) group(name string, members []string) (string, error) {
+func (p *product) group(address, name string, members []string) (string, error) {
 	body := fmt.Appendf(make([]byte, 0, 50*len(members)), `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
 	for _, id := range members {
 		body = append(append(append(body, `{"value":"`...), id...), `"},`...)
 	}
-	return p.post(&conn{address: p.host(0)}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
+	return p.post(&conn{address: address}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
 }
 
 // workload makes clients; client i talks to node i modulo three.
