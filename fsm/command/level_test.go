@@ -21,6 +21,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(sampleOrder, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case slices.Contains(tenthLevelSamples, p):
+			want = command.TenthLevel
 		case slices.Contains(ninthLevelSamples, p):
 			want = command.NinthLevel
 		case slices.Contains(eighthLevelSamples, p):
@@ -105,7 +107,7 @@ func closedAppends(t *testing.T) []string {
 					continue
 				}
 				ast.Inspect(function, func(n ast.Node) bool {
-					if level := laterLevel(n); level != "" && level != "NinthLevel" {
+					if level := laterLevel(n); level != "" && level != "TenthLevel" {
 						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, subject(function), level))
 					}
 					return true

@@ -119,7 +119,7 @@ func note() *directory.SyncNote {
 
 // samples are those of every level.
 func samples() []command.Payload {
-	return slices.Concat(sampleOrder, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples, fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples)
+	return slices.Concat(sampleOrder, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples, fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
 }
 
 // rank counts the samples of p's kind up to p.

@@ -19,10 +19,11 @@ const (
 	SeventhLevel = wire.SeventhLevel
 	EighthLevel  = wire.EighthLevel
 	NinthLevel   = wire.NinthLevel
+	TenthLevel   = wire.TenthLevel
 )
 
 // MaxLevel is the newest level that this binary can apply. A node stops at an entry or snapshot above it.
-const MaxLevel = NinthLevel
+const MaxLevel = TenthLevel
 
 // row describes one kind.
 type row struct {

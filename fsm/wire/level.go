@@ -10,7 +10,8 @@ const (
 	FifthLevel  = 5 // v0.5: keys and links, suspended organizations, noted backups, the change feed and webhooks
 	SixthLevel  = 6 // v0.6: values in the audit log, that of the region, removed nodes, restored regions, how access was lost, names of connections
 
-	SeventhLevel = 7 // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
-	EighthLevel  = 8 // v0.9: reference ids, attributes, brands, imports, and what applications choose about their tokens
-	NinthLevel   = 9 // v0.13: when a new ledger was founded, the running checksum and its markers
+	SeventhLevel = 7  // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
+	EighthLevel  = 8  // v0.9: reference ids, attributes, brands, imports, and what applications choose about their tokens
+	NinthLevel   = 9  // v0.13: when a new ledger was founded, the running checksum and its markers
+	TenthLevel   = 10 // v0.14
 )
