@@ -90,7 +90,7 @@ func TestDeliveries_noticesWhatIsBroken(t *testing.T) {
 		"a creation passes":            {came: "6.0.0 7.0.0", want: "6.0.0 passed 1 others, the first is 5.0.0"},
 		"one that is not in the feed":  {came: "5.0.0 5.1.0", due: 2, want: "the feed has no event 5.1.0"},
 		"one from before":              {came: "1.0.0", due: 3, want: "the feed has no event 1.0.0"},
-		"a snapshot for nothing":       {came: "5.0.0?", due: 3, want: "a snapshot is needed already"},
+		"a snapshot for nothing":       {came: "5.0.0?", due: 2, want: "a snapshot is needed already"},
 		"a repeat that says otherwise": {came: "5.0.0 5.0.0!", due: 2, want: "the feed has another event 5.0.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,6 +121,30 @@ func TestDeliveries_noticesWhatIsBroken(t *testing.T) {
 			}
 			if len(d.due) != tc.due || (len(faults) > 0) != (tc.want != "") || !strings.Contains(fmt.Sprint(faults), tc.want) {
 				t.Errorf("%d are due, faults %q; want %d and %q", len(d.due), faults, tc.due, tc.want)
+			}
+		})
+	}
+}
+
+func TestDeliveries_snapshotIsJustifiedOnlyByAFullFeed(t *testing.T) {
+	now := time.Now()
+	for name, tc := range map[string]struct {
+		written time.Time // of the events after the position of snapshot.needed
+		fault   bool
+	}{
+		"the feed was full":       {written: now.Add(-time.Second)},
+		"it filled up only later": {written: now.Add(time.Second), fault: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := deliveries{organization: "o", feed: make(map[string]sent)}
+			for seq := range minKept + 1 {
+				event := userEvent(fmt.Sprint(seq+1, ".0.0"), "created", "ada", "")
+				event.Time = tc.written
+				d.tell(&event)
+			}
+			err := d.take(letter{"1.0.0", `{"type":"snapshot.needed"}`, now})
+			if (err != nil) != tc.fault || len(d.due) != minKept {
+				t.Errorf("error %v, %d events are due", err, len(d.due))
 			}
 		})
 	}

@@ -189,30 +189,31 @@ func (d *deliveries) tell(e *api.Event) {
 // minKept is how many events an organization's feed keeps at least.
 const minKept = 5000
 
-// passOver leaves out what the feed does not keep any more, up to a place: the receiver has to read a snapshot.
-func (d *deliveries) passOver(id string) error {
-	lost, err := events.ParseCursor(id)
+// passOver drops the events up to the position of a snapshot.needed. That event is justified only if the feed was full when it was
+// sent. It may skip few events, because a webhook that has fallen behind continues at the oldest event, which expires next.
+func (d *deliveries) passOver(l letter) error {
+	lost, err := events.ParseCursor(l.id)
 	if err != nil {
 		return err
 	}
-	left := slices.IndexFunc(d.due, func(due string) bool {
+	d.due = slices.DeleteFunc(d.due, func(due string) bool {
 		place, _ := events.ParseCursor(due)
-		return lost.Before(place)
+		return !lost.Before(place)
 	})
-	if left < 0 {
-		left = len(d.due)
+	kept := 0
+	for kept < len(d.due) && !d.feed[d.due[kept]].at.After(l.at) {
+		kept++
 	}
-	if left < minKept {
-		return fmt.Errorf("after %d events a snapshot is needed already", left)
+	if kept < minKept {
+		return fmt.Errorf("a snapshot is needed already, although the feed keeps only %d events", kept)
 	}
-	d.due = d.due[left:]
 	return nil
 }
 
 // take says what is wrong with an event that came.
 func (d *deliveries) take(l letter) error {
 	if strings.Contains(l.text, `"type":"snapshot.needed"`) {
-		return d.passOver(l.id)
+		return d.passOver(l)
 	}
 	if _, id, passed := strings.Cut(l.id, "~"); passed { // under an id of its own; it comes again in its turn
 		due, known := d.feed[id]
