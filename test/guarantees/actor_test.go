@@ -1,0 +1,167 @@
+package guarantees
+
+import (
+	"bytes"
+	"encoding/base64"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"domicile/cmd/domicile/node/services/servicestest"
+	"domicile/internal/api"
+	"domicile/oidc/oidctest"
+)
+
+// actor is a caller, with what docs/api.md allows it to do.
+type actor struct {
+	name    string
+	token   string
+	browser *oidctest.Browser // instead of a token
+	// organization is the only one in which the actor may act; nil means all.
+	organization *organization
+
+	mayChangeOwners bool // it may change or remove an existing owner
+	mayCreateOwners bool
+	mayConsent      bool // to a move
+}
+
+var operator = &actor{name: "operator", token: servicestest.OperatorToken, mayChangeOwners: true, mayCreateOwners: true}
+
+// credential is a SCIM token, an API key or a setup link.
+type credential struct {
+	kind, id string
+	actor
+}
+
+func (o *organization) addCredential(c *credential) *credential {
+	c.organization = o
+	c.mayCreateOwners = c.mayCreateOwners || c.kind == "token"
+	o.credentials = append(o.credentials, c)
+	return c
+}
+
+// credential returns the newest valid credential with a name, and creates one if there is none. It returns nil if that fails.
+func (t *turn) credential(name string, create func(*turn) *credential) *actor {
+	for i := len(t.credentials) - 1; i >= 0; i-- {
+		if c := t.credentials[i]; c.name == name && t.now.find(c.kind, c.id) != nil {
+			return &c.actor
+		}
+	}
+	if c := create(t.subturn().as(operator)); c != nil {
+		return &c.actor
+	}
+	return nil
+}
+
+// subturn returns a turn for a preparatory request, which has its own actor and intent.
+func (t *turn) subturn() *turn {
+	return &turn{world: t.world, organization: t.organization, rng: t.rng}
+}
+
+// chooseActor mostly returns an actor who may run the operation. It may sign somebody in, or create a key.
+func (t *turn) chooseActor(row api.Row) *actor {
+	if t.deleted || t.chance(30) || row.Least == api.Operator && t.chance(85) {
+		return operator
+	}
+	var chosen *actor
+	switch dice := t.rng.IntN(100); {
+	case dice < 4:
+		foreign := t.subturn()
+		foreign.organization = pick(t, t.organizations...)
+		chosen = foreign.signedIn("owner")
+	case dice < 8:
+		chosen = t.signedIn("member")
+	case dice < 12:
+		chosen = t.credential("setup link", (*turn).createSetupLink)
+	case dice < 35:
+		right := pick(t, row.Right, row.Right, "people:write")
+		if subject, _, _ := strings.Cut(right, ":"); row.Least != api.Operator && subject != "" {
+			chosen = t.credential("key "+subject+":write", func(t *turn) *credential { return t.createKey(subject + ":write") })
+		}
+	case dice < 45 || dice < 85 && api.Administrator.May(row.Least):
+		chosen = t.signedIn("administrator")
+	default:
+		chosen = t.signedIn("owner")
+	}
+	if chosen == nil {
+		return operator
+	}
+	return chosen
+}
+
+// signedIn returns the browser of a person with a role, or nil if no such person can sign in.
+func (t *turn) signedIn(role string) *actor {
+	user := pick(t, t.now.where("user", has("role", role), isNot("source", "root"))...)
+	if user == nil || t.deleted {
+		return nil
+	}
+	id := user.id()
+	if browser := t.browsers[id]; browser == nil || t.sessionUser(t.organization, browser) != id {
+		if id = t.subturn().signIn(primaryEmail(user)); id == "" {
+			return nil
+		}
+	}
+	role = t.now.find("user", id).text("role")
+	isOwner := role == "owner"
+	return &actor{
+		name: role + " " + t.names[id], browser: t.browsers[id], organization: t.organization,
+		mayChangeOwners: isOwner, mayCreateOwners: isOwner, mayConsent: isOwner,
+	}
+}
+
+// sessionUser returns the id of the user who is signed in in a browser, or "".
+func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
+	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session", nil).json().object("user").id()
+}
+
+// signIn signs somebody in through the identity provider, which accepts everybody. It returns the user's id, or "".
+func (t *turn) signIn(email string) (id string) {
+	local, _, _ := strings.Cut(email, "@")
+	t.provider.AddUser(oidctest.User{Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password"})
+	browser := oidctest.NewBrowser(t.world)
+	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
+	// A sign-in can make an owner in the same way as the identity provider can: by the default role.
+	t.as(&actor{name: "browser", browser: browser, mayChangeOwners: true, mayCreateOwners: true})
+	t.perform("sign-in", "sign in as "+email, nil, func() response {
+		started := t.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
+		if location := started.Header.Get("Location"); strings.HasPrefix(location, t.provider.Issuer()) {
+			_, _, err := browser.SignIn(t.t.Context(), location, email, "password")
+			must(0, err)
+		}
+		if id = t.sessionUser(t.organization, browser); id == "" {
+			return response{status: http.StatusUnauthorized}
+		}
+		t.browsers[id] = browser
+		return response{status: http.StatusOK}
+	})
+	return id
+}
+
+func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values) *http.Response {
+	request := must(http.NewRequestWithContext(t.t.Context(), http.MethodPost, t.region.URL+path, strings.NewReader(form.Encode())))
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	request.Header.Set("Sec-Fetch-Site", "same-origin")
+	return must(browser.Do(request))
+}
+
+// claims signs a browser in to the application, and returns the ID token's payload and the userinfo response.
+func (t *turn) claims(browser *oidctest.Browser) []byte {
+	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636
+	query := url.Values{
+		"response_type": {"code"}, "client_id": {t.region.application}, "redirect_uri": {t.receiver.URL + "/callback"},
+		"scope": {"openid profile email"}, "code_challenge": {challenge}, "code_challenge_method": {"S256"},
+	}
+	authorized := must(browser.Do(must(http.NewRequestWithContext(t.t.Context(), http.MethodGet, t.region.URL+"/oidc/authorize?"+query.Encode(), nil))))
+	code := must(url.Parse(authorized.Header.Get("Location"))).Query().Get("code")
+	if code == "" {
+		return nil
+	}
+	tokens := t.require(read(t.postForm(oidctest.NewBrowser(t.world), "/oidc/token", url.Values{
+		"grant_type": {"authorization_code"}, "code": {code}, "code_verifier": {verifier},
+		"client_id": query["client_id"], "redirect_uri": query["redirect_uri"],
+	}), nil)).json()
+	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(strings.Split(tokens.text("id_token"), ".")[1]))))
+	userinfo := t.require(t.send(t.region, &actor{token: tokens.text("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
+	return bytes.Join([][]byte{payload, userinfo.body}, nil)
+}

@@ -1,0 +1,95 @@
+package guarantees
+
+import (
+	"bytes"
+	"net/http"
+	"slices"
+	"strings"
+
+	"domicile/internal/api"
+)
+
+// exports are the operations that return logs and events, which an export consists of besides the observed lists.
+var exports = []api.Row{
+	do.ListAudit.Row, do.SaveAudit.Row, do.ExportAudit.Row, do.ListSyncLog.Row, do.SaveSyncLog.Row, do.ListSignIns.Row, do.SaveSignIns.Row,
+	do.ListLosses.Row, do.ListCredentials.Row, do.ListEvents.Row, do.GetSnapshot.Row, do.ListRegionAudit.Row, do.Region.ListEvents.Row,
+}
+
+// checkErasure finds out who was erased. Their marker must disappear once nobody else has ever had it.
+func (t *transition) checkErasure() {
+	present := map[string]bool{}
+	for _, user := range t.after.everybody() {
+		if present[user.id()] = true; t.erased[user.id()] {
+			t.fail(erasure, "an erased user is back", "%s", encode(user))
+		}
+	}
+	texts := map[string]string{}
+	for _, user := range slices.Concat(t.before.everybody(), t.after.everybody()) {
+		texts[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.text("display_name") + user.text("user_name") + primaryEmail(user)
+	}
+	for _, link := range t.after.resources["link"] {
+		texts[link.text("user")] += link.text("subject")
+	}
+	for _, p := range t.people {
+		marker := p.marker()
+		if t.holders[marker] == nil {
+			t.holders[marker] = map[string]bool{}
+		}
+		for id, text := range texts {
+			if strings.Contains(text, marker) {
+				t.holders[marker][id] = true
+			}
+		}
+	}
+	for _, user := range t.before.everybody() {
+		// A user who was lost with a deleted organization was not erased, and may return from another backup.
+		if !present[user.id()] && !t.lossy {
+			t.erased[user.id()] = true
+		}
+	}
+	for _, p := range t.people {
+		held, kept := false, false
+		for id := range t.holders[p.marker()] {
+			held, kept = true, kept || !t.erased[id]
+		}
+		if held && !kept {
+			t.forgotten = append(t.forgotten, p.marker())
+			t.checkExports(p.marker())
+			p.generation++
+		}
+	}
+}
+
+func (t *transition) checkExports(marker string) {
+	for _, row := range exports {
+		query := ""
+		if row.ID == do.ListEvents.ID || row.ID == do.Region.ListEvents.ID {
+			query = "?after=oldest&page_size=1000&logs=true"
+		}
+		body := t.require(t.send(t.region, operator, http.MethodGet, address(row, t.id)+query, nil)).body
+		if i := bytes.Index(body, []byte(marker)); i >= 0 {
+			t.fail(erasure, row.ID+" has a value of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
+		}
+	}
+}
+
+// listedAttributes are on the lists of the mirrors and the applications.
+var listedAttributes = []string{"title", "custom"}
+
+// discloses reports whether a recipient with listedAttributes should get an attribute.
+func (o *organization) discloses(name string) bool {
+	withheld := o.now.record().texts("withheld_attributes")
+	if strings.HasPrefix(name, "urn:") {
+		return !slices.Contains(withheld, name) && !slices.Contains(withheld, "custom")
+	}
+	return name == "title" && !slices.Contains(withheld, name)
+}
+
+// checkWithheld searches what a recipient got. The value of an attribute begins with its name.
+func (w *world) checkWithheld(o *organization, recipient string, received []byte) {
+	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
+		if !o.deleted && !o.discloses(name) && bytes.Contains(received, []byte(prefix+o.markerPrefix())) {
+			w.fail(withholding, recipient+" got a withheld attribute", "%s of %s", name, o.slug)
+		}
+	}
+}

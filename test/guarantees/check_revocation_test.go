@@ -1,0 +1,150 @@
+package guarantees
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+var credentialKinds = []string{"token", "client", "key", "setup link"}
+
+// checkRevocations checks that what was done for safety is undone only by a caller who chose exactly that.
+func (t *transition) checkRevocations() {
+	for _, id := range t.chosen {
+		delete(t.revoked, id)
+		for secret, owner := range t.retired {
+			if owner == id && t.action.operation == do.RecoverOrganization.ID {
+				delete(t.retired, secret)
+			}
+		}
+	}
+	for _, kind := range credentialKinds {
+		for _, old := range t.before.resources[kind] {
+			if t.after.find(kind, old.id()) == nil && !t.lossy {
+				t.revoked[old.id()] = true
+			}
+		}
+		for _, current := range t.after.resources[kind] {
+			if t.revoked[current.id()] {
+				t.fail(revocations, "a revoked "+kind+" is back", "%s", current.id())
+			}
+		}
+	}
+	for _, connection := range t.after.resources["connection"] {
+		if !connection.is("enabled") {
+			t.revoked[connection.id()] = t.revoked[connection.id()] || t.before.find("connection", connection.id()).is("enabled")
+		} else if t.revoked[connection.id()] {
+			t.fail(revocations, "a disabled connection is enabled again", "%s", connection.id())
+		}
+	}
+	t.checkSettings()
+	t.checkRevokedSecrets()
+}
+
+func (t *transition) checkSettings() {
+	before, after := t.before.record(), t.after.record()
+	chose := func(setting string) bool { return t.chose(setting) || t.chose(t.id) }
+	for _, name := range before.texts("withheld_attributes") {
+		if !slices.Contains(after.texts("withheld_attributes"), name) && !chose("withheld_attributes") && !chose(name) {
+			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
+		}
+	}
+	if before.object("sign_in").is("require_sso") && !after.object("sign_in").is("require_sso") && !chose("require_sso") {
+		t.fail(revocations, "single sign-on is no longer required", "%s", t.slug)
+	}
+	if before.is("suspended") && !after.is("suspended") && !t.chose("suspended") {
+		t.fail(revocations, "a suspension has ended", "%s", t.slug)
+	}
+	old, current := t.before.find("schema", schemaURN), t.after.find("schema", schemaURN)
+	if current != nil && len(current.objects("attributes")) < len(old.objects("attributes")) && !t.lossy {
+		t.fail(revocations, "a schema has lost an attribute", "%s", encode(current))
+	}
+}
+
+// checkRevokedSecrets presents the revoked credentials, because a list might only hide them.
+func (t *transition) checkRevokedSecrets() {
+	for _, c := range t.credentials {
+		path := address(do.GetOrganization.Row, t.id)
+		if c.kind == "token" {
+			path = t.scimPath("/Users")
+		}
+		if t.revoked[c.id] && t.organization == t.target {
+			if status := t.send(t.region, &c.actor, http.MethodGet, path, nil).status; status/100 == 2 || status == http.StatusForbidden {
+				t.fail(revocations, "a revoked "+c.kind+" is accepted", "%s: %d", c.name, status)
+			}
+		}
+	}
+}
+
+// rotate records a new secret of a webhook or connection. The previous one stays valid until retire is called.
+func (m *model) rotate(id, secret string) {
+	m.retire(id)
+	m.secrets[id] = append(m.secrets[id], secret)
+}
+
+// retire records that only the newest secret of a webhook or connection is valid.
+func (m *model) retire(id string) {
+	for len(m.secrets[id]) > 1 {
+		m.retired[m.secrets[id][0]] = id
+		m.secrets[id] = m.secrets[id][1:]
+	}
+}
+
+func (w *world) sawSecret(secret string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.clientSecrets = append(w.clientSecrets, secret)
+}
+
+// checkClientSecrets checks that the identity provider got no replaced secret.
+func (w *world) checkClientSecrets() {
+	w.mu.Lock()
+	seen := w.clientSecrets
+	w.clientSecrets = nil
+	w.mu.Unlock()
+	for _, o := range w.organizations {
+		for _, secret := range seen {
+			if id, ok := o.retired[secret]; ok {
+				w.fail(revocations, "a replaced client secret is used again", "%s", id)
+			}
+		}
+	}
+}
+
+// delivery is a request to the receiver of webhooks.
+type delivery struct {
+	header http.Header
+	body   []byte
+}
+
+// signedWith verifies a signature as the Standard Webhooks specification describes it.
+func (d delivery) signedWith(secret string) bool {
+	key, isWebhookSecret := strings.CutPrefix(secret, "whsec_")
+	if !isWebhookSecret {
+		return false
+	}
+	mac := hmac.New(sha256.New, must(base64.StdEncoding.DecodeString(key)))
+	mac.Write([]byte(d.header.Get("Webhook-Id") + "." + d.header.Get("Webhook-Timestamp") + "."))
+	mac.Write(d.body)
+	return strings.Contains(d.header.Get("Webhook-Signature"), base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+}
+
+// checkWebhookSecrets has each webhook send a test event, and checks that no replaced secret has signed it.
+func (t *turn) checkWebhookSecrets() {
+	for _, hook := range t.now.resources["webhook"] {
+		if t.deleted || !t.send(t.region, operator, http.MethodPost, address(do.TestWebhook.Row, t.id, hook.id()), nil).ok() {
+			continue
+		}
+		t.mu.Lock()
+		last := t.delivery
+		t.mu.Unlock()
+		for secret := range t.retired {
+			if last.signedWith(secret) {
+				t.fail(revocations, "a replaced webhook secret is used again", "%s", hook.id())
+			}
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package guarantees
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"domicile/internal/api"
+)
+
+var (
+	onlySeed  = flag.Uint64("seed", 0, "run only this seed")
+	firstSeed = flag.Uint64("first", 1, "the first seed")
+	shortened = flag.Bool("shorten", true, "shorten the sequence of a failure")
+	duration  = flag.Duration("duration", 0, "run further seeds for this long")
+)
+
+const (
+	quickSeeds  = 24
+	stepsPerRun = 80
+)
+
+// step is one element of a sequence.
+type step struct {
+	kind *stepKind
+	seed uint64
+}
+
+// stepKind is a way to generate requests. Its weight is its relative frequency.
+type stepKind struct {
+	weight int
+	run    func(*turn)
+}
+
+var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps, transferSteps)
+
+// sequence returns the steps of a seed. Each seed favors some kinds, because faults need the same few operations close together.
+func sequence(seed uint64) []step {
+	rng := rand.New(rand.NewPCG(seed, 0))
+	var pool []*stepKind
+	for i := range stepKinds {
+		factor := 1
+		if rng.IntN(4) == 0 {
+			factor = 6
+		}
+		pool = append(pool, slices.Repeat([]*stepKind{&stepKinds[i]}, factor*stepKinds[i].weight)...)
+	}
+	steps := make([]step, stepsPerRun)
+	for i := range steps {
+		steps[i] = step{pool[rng.IntN(len(pool))], rng.Uint64()}
+	}
+	return steps
+}
+
+// violation is a broken guarantee. Checks panic with it, so that it ends a run at any depth.
+type violation struct {
+	guarantee string
+	operation string
+	rule      string // the same for all violations with one cause
+	detail    string
+}
+
+func (v *violation) signature() string { return v.guarantee + ", " + v.operation + ": " + v.rule }
+
+// result is the outcome of a run.
+type result struct {
+	violation *violation // nil if all guarantees held
+	steps     int        // that were begun
+	trace     []string
+	succeeded map[string]int // by operation
+}
+
+func run(t *testing.T, steps []step) (r result) {
+	w := newWorld(t)
+	defer w.close()
+	defer func() {
+		r.trace, r.succeeded = w.trace, w.succeeded
+		switch p := recover().(type) {
+		case nil:
+		case *violation:
+			r.violation = p
+		default:
+			panic(p)
+		}
+	}()
+	w.populate()
+	for _, s := range steps {
+		r.steps++
+		s.kind.run(w.newTurn(s.seed))
+	}
+	w.compareMirrors()
+	return r
+}
+
+// shorten removes steps for as long as the same violation remains.
+func shorten(t *testing.T, steps []step, failed result) result {
+	steps = steps[:failed.steps]
+	for size := len(steps) / 2; size > 0; size /= 2 {
+		for i := 0; i+size <= len(steps); {
+			fewer := slices.Delete(slices.Clone(steps), i, i+size)
+			if r := run(t, fewer); r.violation != nil && r.violation.signature() == failed.violation.signature() {
+				steps, failed = fewer[:r.steps], r
+			} else {
+				i += size
+			}
+		}
+	}
+	return failed
+}
+
+// tally adds up the results of concurrent runs.
+type tally struct {
+	mu        sync.Mutex
+	runs      int
+	requests  int
+	succeeded map[string]int
+	reported  map[string]bool // by signature
+}
+
+// add reports whether the result has a violation that no earlier one had.
+func (y *tally) add(r result) bool {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	y.runs++
+	y.requests += len(r.trace)
+	for operation, n := range r.succeeded {
+		y.succeeded[operation] += n
+	}
+	if *duration > 0 && y.runs%200 == 0 {
+		fmt.Printf("%d seeds, %d requests, %d different violations\n", y.runs, y.requests, len(y.reported))
+	}
+	if r.violation == nil || y.reported[r.violation.signature()] {
+		return false
+	}
+	y.reported[r.violation.signature()] = true
+	return true
+}
+
+func TestGuarantees(t *testing.T) {
+	first, count := *firstSeed, uint64(quickSeeds)
+	if *onlySeed != 0 {
+		first, count = *onlySeed, 1
+	}
+	total := &tally{succeeded: map[string]int{}, reported: map[string]bool{}}
+	end := time.Now().Add(*duration)
+	var taken atomic.Uint64
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for n := taken.Add(1); n <= count || time.Now().Before(end); n = taken.Add(1) {
+				seed := first + n - 1
+				steps := sequence(seed)
+				if r := run(t, steps); total.add(r) {
+					if *shortened {
+						r = shorten(t, steps, r)
+					}
+					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.signature(), r.violation.detail, strings.Join(r.trace, "\n  "))
+				}
+			}
+		})
+	}
+	workers.Wait()
+	t.Logf("%d seeds from %d, %d checked requests", total.runs, first, total.requests)
+	if *onlySeed == 0 && !t.Failed() {
+		checkCoverage(t, total.succeeded)
+	}
+}
+
+// checkCoverage requires every writing operation to have succeeded, unless it is listed with a reason.
+func checkCoverage(t *testing.T, succeeded map[string]int) {
+	listed := map[string]bool{}
+	for _, group := range notGenerated {
+		for _, row := range group.operations {
+			listed[row.ID] = true
+		}
+	}
+	for _, row := range api.Rows() {
+		switch generated := succeeded[row.ID] > 0; {
+		case generated && listed[row.ID]:
+			t.Errorf("%s is generated: remove it from notGenerated", row.ID)
+		case !generated && !listed[row.ID] && row.Method != http.MethodGet:
+			t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", row.ID)
+		}
+	}
+}
+
+// notGenerated lists the writing operations that no step runs.
+var notGenerated = []struct {
+	reason     string
+	operations []api.Row
+}{
+	{"It needs a raft cluster, and changes no organization. See ./cluster and make chaos.", []api.Row{
+		do.RemoveMember.Row, do.AllowMember.Row, do.KeepMember.Row, do.TransferLeader.Row, do.Reseal.Row,
+	}},
+	{"It follows the restore of a whole region, which undoes revocations by design. See docs/backup.md.", []api.Row{do.EndQuiet.Row}},
+	{"It needs a code or link from an email or a text message, or a passkey. See ./oidc/local and ./console/phone.", []api.Row{
+		do.MailSetup.Row, do.DeleteCredentials.Row, do.SendPhoneCode.Row, do.ConfirmOwnPhone.Row,
+	}},
+	{"The region's webhooks run the same methods as an organization's, which are generated.", []api.Row{
+		do.Region.CreateWebhook.Row, do.Region.UpdateWebhook.Row, do.Region.DeleteWebhook.Row, do.Region.RotateWebhookSecret.Row,
+		do.Region.FinishWebhookRotation.Row, do.Region.ReplayWebhook.Row, do.Region.TestWebhook.Row,
+	}},
+	{"It needs a provider that has changed its signing algorithm, and grants nothing. See ./oidc.", []api.Row{do.PinAlgorithm.Row}},
+}

@@ -1,0 +1,157 @@
+package guarantees
+
+import (
+	"maps"
+	"net/http"
+	"net/url"
+)
+
+// mirror is an application that keeps a copy of a region by reading its feed. It reads only now and then, so it is often behind.
+type mirror struct {
+	keyID  string // "" while its key is revoked
+	key    actor
+	cursor string
+	copies map[string]map[fact]string // by organization
+}
+
+// connect gives the mirror a new key. It continues at its cursor.
+func (m *mirror) connect(w *world, r *region) {
+	key := w.admin(r, do.CreateKey.Row, object{"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes}).json()
+	m.keyID, m.key = key.id(), actor{token: key.text("key")}
+	if m.copies == nil {
+		m.copies = map[string]map[fact]string{}
+	}
+}
+
+// compareMirrors lets each mirror read to the end of the feed, and compares its copy with the region.
+func (w *world) compareMirrors() {
+	w.operation = "reading the feed"
+	for _, r := range w.regions {
+		m := &r.mirror
+		if m.keyID == "" {
+			m.connect(w, r)
+		}
+		w.trace = append(w.trace, "the mirror of "+r.ID+" reads the feed")
+		for m.read(w, r) {
+		}
+		copies := maps.Clone(m.copies)
+		for _, o := range w.organizations {
+			if o.region != r || o.deleted {
+				continue
+			}
+			if differences := changes(o.mirrored(), copies[o.id]); len(differences) > 0 {
+				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field, "the region first, then the mirror: %v", differences)
+			}
+			delete(copies, o.id)
+			w.checkWithheld(o, "a key", w.require(w.send(r, &m.key, http.MethodGet, address(do.ListUsers.Row, o.id), nil)).body)
+		}
+		if len(copies) > 0 {
+			w.fail(feed, "the mirror has an organization that the region lacks", "%v", copies)
+		}
+	}
+}
+
+// read applies one page, or a snapshot if the feed asks for that. It reports whether there may be more.
+func (m *mirror) read(w *world, r *region) bool {
+	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
+	events, next := page.json().objects("events"), page.json().text("next")
+	if page.status == http.StatusGone {
+		page = w.send(r, &m.key, http.MethodGet, do.Region.GetSnapshot.Path, nil)
+		events = page.lines()
+		events, next = events[:len(events)-1], events[len(events)-1].id()
+		clear(m.copies)
+	}
+	w.require(page)
+	for _, o := range w.organizations {
+		w.checkWithheld(o, "the feed", page.body)
+	}
+	for _, event := range events {
+		m.apply(event)
+	}
+	moved := next != m.cursor
+	m.cursor = next
+	return moved
+}
+
+// apply follows docs/events.md.
+func (m *mirror) apply(event object) {
+	organization, user, team := event.text("organization"), event.object("user"), event.object("team")
+	if m.copies[organization] == nil {
+		m.copies[organization] = map[fact]string{}
+	}
+	facts := m.copies[organization]
+	remove := func(id string) {
+		maps.DeleteFunc(facts, func(f fact, _ string) bool { return f.id == id || f.field == id })
+	}
+	switch event.text("type") {
+	case "organization.created", "organization.updated":
+		putOrganization(facts, event)
+	case "organization.deleted", "organization.moved":
+		delete(m.copies, organization)
+	case "user.created", "user.updated", "user.activated", "user.deactivated", "user.restored":
+		putUser(facts, user)
+	case "user.deleted", "user.erased":
+		remove(user.id())
+	case "role.changed":
+		putRoles(facts, user.id(), event)
+	case "team.created", "team.updated":
+		facts[fact{"team", team.id(), "name"}] = team.text("name")
+	case "team.deleted":
+		remove(team.id())
+	case "team.member.added", "team.member.changed":
+		facts[fact{"membership", user.id(), team.id()}] = event.text("role")
+	case "team.member.removed":
+		delete(facts, fact{"membership", user.id(), team.id()})
+	case "connection.created", "connection.updated":
+		facts[fact{"connection", event.object("connection").id(), "enabled"}] = encode(event.object("connection").is("enabled"))
+	case "connection.deleted":
+		remove(event.object("connection").id())
+	}
+}
+
+func putOrganization(facts map[fact]string, organization object) {
+	facts[fact{"organization", "", "name"}] = organization.text("name")
+	facts[fact{"organization", "", "suspended"}] = encode(organization.is("suspended"))
+}
+
+func putUser(facts map[fact]string, user object) {
+	for _, field := range []string{"user_name", "display_name", "source", "external_id", "reference_id"} {
+		facts[fact{"user", user.id(), field}] = user.text(field)
+	}
+	facts[fact{"user", user.id(), "emails"}] = encode(user.texts("emails"))
+	facts[fact{"user", user.id(), "active"}] = encode(user.is("active"))
+	facts[fact{"user", user.id(), "attributes"}] = ""
+	if attributes := user.object("attributes"); len(attributes) > 0 {
+		facts[fact{"user", user.id(), "attributes"}] = encode(attributes)
+	}
+}
+
+func putRoles(facts map[fact]string, user string, from object) {
+	facts[fact{"user", user, "role"}], facts[fact{"user", user, "roles"}] = from.text("role"), ""
+	if roles := from.texts("roles"); len(roles) > 0 {
+		facts[fact{"user", user, "roles"}] = encode(roles)
+	}
+}
+
+// mirrored returns what a mirror should have of an organization.
+func (o *organization) mirrored() map[fact]string {
+	facts := map[fact]string{}
+	putOrganization(facts, o.now.record())
+	for _, user := range o.now.resources["user"] {
+		disclosed, attributes := maps.Clone(user), maps.Clone(user["attributes"].(map[string]any))
+		maps.DeleteFunc(attributes, func(name string, _ any) bool { return !o.discloses(name) })
+		disclosed["attributes"] = attributes
+		putUser(facts, disclosed)
+		putRoles(facts, user.id(), user)
+		for team, role := range user.object("teams") {
+			facts[fact{"membership", user.id(), team}] = role.(string)
+		}
+	}
+	for _, team := range o.now.resources["team"] {
+		facts[fact{"team", team.id(), "name"}] = team.text("name")
+	}
+	for _, connection := range o.now.resources["connection"] {
+		facts[fact{"connection", connection.id(), "enabled"}] = encode(connection.is("enabled"))
+	}
+	return facts
+}

@@ -1,0 +1,172 @@
+package guarantees
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"domicile/internal/api"
+)
+
+// observation is what the API says about an organization at one time.
+type observation struct {
+	resources map[string][]object // by kind
+	// facts has the JSON value of each field, by "kind id field".
+	facts map[fact]string
+}
+
+type fact struct{ kind, id, field string }
+
+// lists are the kinds of resources that an observation has.
+var lists = []struct {
+	kind   string
+	row    api.Row
+	member string // of the response, which has the list; "" if the response is the only resource
+}{
+	{"organization", do.GetOrganization.Row, ""},
+	{"rules", do.GetAccess.Row, ""},
+	{"brand", do.GetBrand.Row, ""},
+	{"user", do.ListUsers.Row, "users"},
+	{"deleted user", do.ListDeletedUsers.Row, "deleted_users"},
+	{"group", do.ListGroups.Row, "groups"},
+	{"team", do.ListTeams.Row, "teams"},
+	{"connection", do.ListConnections.Row, "connections"},
+	{"domain", do.ListDomains.Row, "domains"},
+	{"schema", do.ListSchemas.Row, "schemas"},
+	{"webhook", do.ListWebhooks.Row, "webhooks"},
+	{"token", do.ListScimTokens.Row, "scim_tokens"},
+	{"client", do.ListScimClients.Row, "scim_clients"},
+	{"key", do.ListOrganizationKeys.Row, "keys"},
+	{"setup link", do.ListSetupLinks.Row, "setup_links"},
+	{"session", do.ListSessions.Row, "sessions"},
+	{"link", do.ListLinks.Row, "links"},
+}
+
+// volatile are the fields that change without a change of the resource itself.
+var volatile = []string{
+	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at", "creator_left",
+	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at", "verified_at",
+}
+
+// observe reads an organization as the operator. It returns nil if the organization does not exist.
+func (w *world) observe(o *organization) *observation {
+	if w.send(o.region, operator, http.MethodGet, address(do.GetOrganization.Row, o.id), nil).status == http.StatusNotFound {
+		return nil
+	}
+	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}}
+	for _, list := range lists {
+		body := w.admin(o.region, list.row, nil, o.id).json()
+		if list.member == "" {
+			body["id"] = cmp.Or(body.id(), list.kind)
+			seen.resources[list.kind] = []object{body}
+		} else {
+			seen.resources[list.kind] = body.objects(list.member)
+		}
+	}
+	for _, user := range seen.resources["user"] {
+		teams, attributes := map[string]any{}, map[string]any{}
+		for _, team := range w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id()).json().objects("teams") {
+			teams[team.id()] = team["role"]
+		}
+		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Row, nil, o.id, user.id()).json().objects("attributes") {
+			attributes[attribute.text("name")] = attribute["value"]
+		}
+		user["teams"], user["attributes"] = teams, attributes
+	}
+	for kind, resources := range seen.resources {
+		for _, resource := range resources {
+			resource["id"] = cmp.Or(resource.id(), resource.text("name"))
+			o.names[resource.id()] = cmp.Or(resource.text("user_name"), resource.text("client_id"), resource.text("slug"), resource.text("name"), resource.text("display_name"), kind)
+			for field, value := range resource {
+				if !slices.Contains(volatile, field) {
+					seen.facts[fact{kind, resource.id(), field}] = encode(value)
+				}
+			}
+		}
+	}
+	return seen
+}
+
+func (s *observation) record() object { return s.resources["organization"][0] }
+
+func (s *observation) where(kind string, conditions ...func(object) bool) (found []object) {
+	for _, resource := range s.resources[kind] {
+		if !slices.ContainsFunc(conditions, func(holds func(object) bool) bool { return !holds(resource) }) {
+			found = append(found, resource)
+		}
+	}
+	return found
+}
+
+// find returns nil if there is no such resource.
+func (s *observation) find(kind, id string) object {
+	for _, resource := range s.resources[kind] {
+		if resource.id() == id {
+			return resource
+		}
+	}
+	return nil
+}
+
+// everybody returns the users and the deleted users.
+func (s *observation) everybody() []object {
+	return slices.Concat(s.resources["user"], s.resources["deleted user"])
+}
+
+func has(field string, value any) func(object) bool {
+	return func(o object) bool { return o[field] == value }
+}
+
+func isNot(field string, value any) func(object) bool {
+	return func(o object) bool { return o[field] != value }
+}
+
+func primaryEmail(user object) string {
+	return append(user.texts("emails"), "")[0]
+}
+
+// change is a fact that differs between two observations. A value is "" if the fact is absent.
+type change struct {
+	fact
+	before, after string
+}
+
+func (c change) String() string {
+	return fmt.Sprintf("%s %s: %s was %s, is %s", c.kind, c.id, c.field, cmp.Or(c.before, "absent"), cmp.Or(c.after, "absent"))
+}
+
+// changes returns the differences between two sets of facts, sorted by kind and field.
+func changes(before, after map[fact]string) (all []change) {
+	keys := maps.Clone(before)
+	maps.Copy(keys, after)
+	for key := range keys {
+		if before[key] != after[key] {
+			all = append(all, change{key, before[key], after[key]})
+		}
+	}
+	slices.SortFunc(all, func(a, b change) int {
+		return cmp.Or(strings.Compare(a.kind, b.kind), strings.Compare(a.field, b.field), strings.Compare(a.id, b.id))
+	})
+	return all
+}
+
+var ranks = map[any]int{"member": 1, "administrator": 2, "owner": 3}
+
+// hasMore reports whether a user has a role or a team that another version of the user lacks. Either may be nil.
+func hasMore(user, other object) bool {
+	for team, role := range user.object("teams") {
+		if ranks[role] > ranks[other.object("teams")[team]] {
+			return true
+		}
+	}
+	return ranks[user["role"]] > ranks[other["role"]] ||
+		slices.ContainsFunc(user.texts("roles"), func(role string) bool { return !slices.Contains(other.texts("roles"), role) })
+}
+
+// gainers counts the people who have more access in one observation than in another.
+func (s *observation) gainers(other *observation) int {
+	return len(s.where("user", func(user object) bool { return hasMore(user, other.find("user", user.id())) }))
+}

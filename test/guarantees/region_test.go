@@ -1,0 +1,157 @@
+package guarantees
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"sync"
+	"time"
+
+	"domicile/cmd/domicile/node/services"
+	"domicile/cmd/domicile/node/services/servicestest"
+	"domicile/console/backup"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/httpapi"
+	"domicile/internal/seal"
+	"domicile/oidc"
+)
+
+// region is one node with its ledger and its backup location.
+type region struct {
+	directory.Region
+	ledger   *fsmtest.Ledger
+	services *services.Services
+	handler  http.Handler
+	location *memoryLocation
+	log      bytes.Buffer
+	mirror   mirror
+	checked  uint64 // the ledger's seq at the last check
+	// application is the client id of a public application that lists all attributes.
+	application string
+}
+
+func (w *world) newRegion(description directory.Region) *region {
+	identity := state.Identity{Region: description.ID, Cluster: "cluster-" + description.ID}
+	r := &region{Region: description, ledger: fsmtest.New(w.t, identity, command.MaxLevel), location: &memoryLocation{files: map[string][]byte{}}}
+	r.ledger.Stop(w.clock.Now())
+	parts := servicestest.Parts(w.t, r.ledger, w.dns)
+	parts.Region, parts.Dev = description, true
+	parts.Identity = seal.Identity{Region: identity.Region, Cluster: identity.Cluster, Node: "node"}
+	parts.Logger = slog.New(slog.NewJSONHandler(&r.log, nil))
+	parts.Applications = parts.Providers.HTTP()
+	parts.SignIn = &http.Client{Transport: roundTripper(func(request *http.Request) (*http.Response, error) {
+		if _, secret, ok := request.BasicAuth(); ok {
+			w.sawSecret(secret)
+		}
+		return parts.Providers.HTTP().Transport.RoundTrip(request)
+	})}
+	parts.Backups = &backup.Store{Place: r.location, Identity: parts.Identity, Open: func(file io.Reader) (io.Reader, error) { return file, nil }}
+	r.services = must(services.New(parts))
+	r.services.HTTP.Limiter = nil
+	r.handler = must(httpapi.New(r.services.HTTP))
+	key := must(oidc.NewSigningKey(parts.Keyring, identity, w.clock.Now(), directory.KeyIDToken, ""))
+	r.ledger.Must("", &key)
+	return r
+}
+
+// serve handles a request, and writes the log entries that a node would write in the background.
+func (r *region) serve(request *http.Request) *http.Response {
+	incoming := httptest.NewRequestWithContext(request.Context(), request.Method, request.URL.String(), request.Body)
+	incoming.Header, incoming.RequestURI = request.Header, request.URL.RequestURI()
+	incoming.ContentLength = request.ContentLength
+	recorder := httptest.NewRecorder()
+	r.handler.ServeHTTP(withoutDeadlines{recorder}, incoming)
+	r.services.Recorder.Flush(request.Context())
+	r.services.SignIn.Flush(request.Context())
+	return recorder.Result()
+}
+
+// withoutDeadlines accepts the deadlines that downloads set, which a recorder alone refuses.
+type withoutDeadlines struct{ *httptest.ResponseRecorder }
+
+func (withoutDeadlines) SetReadDeadline(time.Time) error { return nil }
+
+func (withoutDeadlines) SetWriteDeadline(time.Time) error { return nil }
+
+// state returns all that the ledger stores.
+func (r *region) state() []byte {
+	var snapshot bytes.Buffer
+	must(0, r.ledger.FSM.View().Snapshot(&snapshot))
+	return snapshot.Bytes()
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return f(request) }
+
+// memoryLocation is a backup location without a disk, whose flushes would take most of the test's time.
+type memoryLocation struct {
+	mu    sync.Mutex
+	files map[string][]byte
+	full  bool
+}
+
+func (l *memoryLocation) String() string { return "memory" }
+
+func (l *memoryLocation) setFull(full bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.full = full
+}
+
+func (l *memoryLocation) List(context.Context) ([]string, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Sorted(maps.Keys(l.files)), nil
+}
+
+func (l *memoryLocation) Create(_ context.Context, name string) (backup.File, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.full {
+		return nil, errors.New("the location is full")
+	}
+	return &memoryFile{location: l, name: name}, nil
+}
+
+func (l *memoryLocation) Open(_ context.Context, name string) (io.ReadCloser, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	content, ok := l.files[name]
+	if !ok {
+		return nil, fs.ErrNotExist
+	}
+	return io.NopCloser(bytes.NewReader(content)), nil
+}
+
+func (l *memoryLocation) Delete(_ context.Context, name string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.files, name)
+	return nil
+}
+
+type memoryFile struct {
+	bytes.Buffer
+	location *memoryLocation
+	name     string
+}
+
+func (f *memoryFile) Abort() {}
+
+func (f *memoryFile) Close() error {
+	f.location.mu.Lock()
+	defer f.location.mu.Unlock()
+	f.location.files[f.name] = f.Bytes()
+	return nil
+}

@@ -1,0 +1,201 @@
+package guarantees
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"domicile/internal/api"
+)
+
+// address fills in the parameters of an operation's path, in order.
+func address(row api.Row, ids ...string) string {
+	segments := strings.Split(row.Path, "/")
+	for i, segment := range segments {
+		if strings.HasPrefix(segment, ":") {
+			segments[i], ids = ids[0], ids[1:]
+		}
+	}
+	return strings.Join(segments, "/")
+}
+
+func (o *organization) scimPath(rest string) string { return "/scim/v2/" + o.id + rest }
+
+// send sends a request without checking the guarantees.
+func (w *world) send(r *region, by *actor, method, path string, body any) response {
+	var content io.Reader = http.NoBody
+	if body != nil {
+		content = strings.NewReader(encode(body))
+	}
+	request := must(http.NewRequestWithContext(w.t.Context(), method, r.URL+path, content))
+	request.Header.Set("Content-Type", "application/json")
+	if by.browser != nil {
+		request.Header.Set("Sec-Fetch-Site", "same-origin")
+		return read(by.browser.Do(request))
+	}
+	request.Header.Set("Authorization", "Bearer "+by.token)
+	return read(r.serve(request), nil)
+}
+
+func read(received *http.Response, err error) response {
+	must(0, err)
+	defer received.Body.Close()
+	return response{received.StatusCode, must(io.ReadAll(received.Body))}
+}
+
+// admin runs an operation as the operator without checking the guarantees. It must succeed.
+func (w *world) admin(r *region, row api.Row, body any, ids ...string) response {
+	if row.Method != http.MethodGet {
+		w.succeeded[row.ID]++
+	}
+	return w.require(w.send(r, operator, row.Method, address(row, ids...), body))
+}
+
+func (w *world) require(r response) response {
+	if !r.ok() {
+		w.fail(availability, "a valid request failed", "%d %s", r.status, r.body)
+	}
+	return r
+}
+
+// action is a request, and what its caller intended with it.
+type action struct {
+	operation string
+	target    *organization
+	actor     *actor
+	response  response
+	// chosen has the ids, addresses and settings that the caller named in order to give them access, or to relax them.
+	chosen []string
+	// removed is the id of a user whom the identity provider deactivated or deleted.
+	removed string
+	global  bool // it may change all organizations
+}
+
+// turn is a step that is being run.
+type turn struct {
+	*world
+	*organization
+	rng   *rand.Rand
+	actor *actor // nil until the first request
+	next  action // what the next request intends
+}
+
+func (w *world) newTurn(seed uint64) *turn {
+	t := &turn{world: w, organization: w.organizations[0], rng: rand.New(rand.NewPCG(seed, 1))}
+	if t.chance(15) {
+		t.organization = w.organizations[1]
+	}
+	if t.deleted {
+		t.restoreDeleted()
+	}
+	return t
+}
+
+func (t *turn) chance(percent int) bool { return t.rng.IntN(100) < percent }
+
+func pick[T any](t *turn, from ...T) T {
+	if len(from) == 0 {
+		return *new(T)
+	}
+	return from[t.rng.IntN(len(from))]
+}
+
+func (t *turn) person() *person { return pick(t, t.people...) }
+
+// any returns a resource of a kind that meets all conditions, or nil. Now and then it is one of another organization.
+func (t *turn) any(kind string, conditions ...func(object) bool) object {
+	from := t.organization
+	if t.chance(3) {
+		from = pick(t, t.organizations...)
+	}
+	return pick(t, from.now.where(kind, conditions...)...)
+}
+
+// expiry returns nil, or a time that passes only when the clock jumps by days.
+func (t *turn) expiry() any {
+	if t.chance(25) {
+		return t.clock.Now().Add(36 * time.Hour)
+	}
+	return nil
+}
+
+func (t *turn) as(by *actor) *turn {
+	t.actor = by
+	return t
+}
+
+func (t *turn) choosing(chosen ...string) *turn {
+	t.next.chosen = chosen
+	return t
+}
+
+// do runs an operation and checks the guarantees. The ids follow the organization's id, if the path has one. It sends nothing if an id is
+// empty, which means that the organization has no such resource.
+func (t *turn) do(row api.Row, body any, ids ...string) response {
+	return t.doWithQuery(row, "", body, ids...)
+}
+
+func (t *turn) doWithQuery(row api.Row, query string, body any, ids ...string) response {
+	for _, id := range ids {
+		if id == "" {
+			t.next = action{}
+			return response{}
+		}
+	}
+	if strings.HasPrefix(row.Path, api.OrganizationsPath+"/:id") {
+		ids = append([]string{t.id}, ids...)
+	}
+	if t.actor == nil {
+		intent := t.next
+		t.next = action{}
+		t.actor, t.next = t.chooseActor(row), intent
+	}
+	path := address(row, ids...) + query
+	return t.perform(row.ID, row.Method+" "+path, body, func() response { return t.send(t.region, t.actor, row.Method, path, body) })
+}
+
+// perform sends requests, and checks the guarantees after them.
+func (t *turn) perform(operation, description string, body any, send func() response) response {
+	t.advance(11 * time.Second) // This is past the deadline of earlier commands, so the ledger drops their results.
+	a := t.next
+	t.next = action{}
+	t.operation = operation
+	a.operation, a.target, a.actor = operation, t.organization, t.actor
+	if body != nil {
+		description += " " + encode(body)
+	}
+	line := len(t.trace)
+	t.trace = append(t.trace, fmt.Sprintf("%s, %s: %.400s", t.slug, a.actor.name, t.withNames(description)))
+	a.response = send()
+	t.trace[line] += fmt.Sprint(" → ", a.response.status)
+	if a.response.ok() {
+		t.succeeded[operation]++
+	} else {
+		a.chosen, a.removed = nil, ""
+		t.trace[line] += fmt.Sprintf(" %.100s", a.response.json().text("detail"))
+	}
+	t.check(&a)
+	return a.response
+}
+
+var uuid = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+// withNames replaces ids in a text by names, which are the same in every run of a seed.
+func (w *world) withNames(text string) string {
+	return uuid.ReplaceAllStringFunc(text, func(id string) string {
+		for _, o := range w.organizations {
+			if name, ok := o.names[id]; ok {
+				return "<" + name + ">"
+			}
+		}
+		return id
+	})
+}
+
+func (w *world) fail(guarantee, rule, format string, args ...any) {
+	panic(&violation{guarantee, w.operation, rule, w.withNames(fmt.Sprintf(format, args...))})
+}

@@ -1,0 +1,99 @@
+package guarantees
+
+import (
+	"maps"
+	"slices"
+
+	"domicile/internal/api"
+)
+
+// preview runs an operation that must change nothing.
+func (t *turn) preview(row api.Row, body any, ids ...string) response {
+	if t.actor == nil {
+		t.actor = t.chooseActor(row)
+	}
+	before, deleted := t.now, t.deleted
+	predicted := t.do(row, body, ids...)
+	if changed := changes(before.facts, t.now.facts); len(changed) > 0 || deleted != t.deleted {
+		t.fail(previews, "a preview changed something", "%v", changed)
+	}
+	return predicted
+}
+
+// checkCounts compares the numbers of people in a preview with those who really gained and lost access.
+func (t *turn) checkCounts(predicted object, before *observation) {
+	if gain, lose := t.now.gainers(before), before.gainers(t.now); predicted.number("gain") != gain || predicted.number("lose") != lose {
+		t.fail(previews, "other numbers of people gained or lost access than predicted", "%d gained, %d lost: %v; predicted: %s",
+			gain, lose, changes(before.facts, t.now.facts), encode(predicted))
+	}
+}
+
+func (t *turn) changeRules() {
+	rules := object{"default_role": pick(t, "member", "member", "administrator")}
+	if group := t.any("group"); group != nil {
+		rules["roles"] = []object{{"group": group.id(), "role": pick(t, roles...)}}
+	}
+	mode := pick(t, "auto", "manual")
+	if group, team := t.any("group"), t.manualTeam(); mode == "manual" && group != nil && team != nil {
+		rules["teams"] = []object{{"group": group.id(), "team": team.id()}}
+	}
+	settings := object{"mode": mode, mode: rules, "owner_by_group": t.chance(60)}
+	predicted := t.preview(do.PreviewAccess.Row, settings)
+	before := t.now
+	settings["confirm"], settings["preview"] = "owner", predicted.json()["preview"]
+	if t.do(do.PutAccess.Row, settings).ok() && predicted.ok() {
+		t.checkCounts(predicted.json(), before)
+	}
+}
+
+func (t *turn) renameUsers() {
+	predicted := t.preview(do.RenameUsers.Row, object{"dry_run": true})
+	before := t.now
+	actual := t.do(do.RenameUsers.Row, object{"dry_run": false})
+	if !predicted.ok() {
+		return
+	}
+	if actual.ok() != (predicted.json().number("collision_count") == 0) {
+		t.fail(previews, "the dry run did not predict the refusal", "%s, then %s", predicted.body, actual.body)
+	}
+	want, got := map[string]string{}, map[string]string{}
+	for _, rename := range predicted.json().objects("renames") {
+		want[rename.id()] = encode(rename["to"])
+	}
+	for _, c := range changes(before.facts, t.now.facts) {
+		if c.kind == "user" && c.field == "user_name" {
+			got[c.id] = c.after
+		}
+	}
+	if actual.ok() && !maps.Equal(want, got) {
+		t.fail(previews, "other users were renamed than predicted", "%v, predicted: %v", got, want)
+	}
+}
+
+// disableConnection lets the provisioned people sign in before and after it, and compares who is locked out with the preview.
+func (t *turn) disableConnection() {
+	id := t.any("connection", has("enabled", true)).id()
+	canSignIn := func(user object) bool { return t.subturn().signIn(primaryEmail(user)) == user.id() }
+	admitted := t.now.where("user", has("source", "scim"), has("active", true), canSignIn)
+	predicted := t.as(operator).preview(do.PreviewSignIn.Row, object{"disable_connection": id})
+	if !predicted.ok() || !t.do(do.DisableConnection.Row, nil, id).ok() {
+		return
+	}
+	for _, user := range admitted {
+		listed := slices.ContainsFunc(predicted.json().objects("people"), func(p object) bool { return p.id() == user.id() && p.is("locked_out") })
+		if canSignIn(user) == listed {
+			t.fail(previews, "other people are locked out than predicted", "%s; predicted: %s", user.id(), predicted.body)
+		}
+	}
+	if t.chance(70) {
+		t.choosing(id).do(do.EnableConnection.Row, nil, id)
+	}
+}
+
+// previewSteps run an operation after its preview, and compare them.
+var previewSteps = []stepKind{
+	{4, (*turn).changeRules},
+	{1, func(t *turn) { t.do(do.TakeOverGroups.Row, object{}) }},
+	{2, (*turn).renameUsers},
+	{1, (*turn).disableConnection},
+}

@@ -1,0 +1,138 @@
+package guarantees
+
+import (
+	"fmt"
+	"net/http"
+	"time"
+)
+
+const schemaURN = "urn:example:hr"
+
+// schema returns an extension schema with a number of attributes.
+func schema(size int) object {
+	var attributes []object
+	for i := range size {
+		attributes = append(attributes, object{"name": fmt.Sprint("a", i), "type": "string"})
+	}
+	return object{"id": schemaURN, "resource": "User", "attributes": attributes}
+}
+
+// document returns a version of a person's SCIM resource. Odd versions have a user name that is not the address.
+func (p *person) document(version int) object {
+	name := p.email()
+	if version%2 == 1 {
+		name = "login." + p.marker()
+	}
+	return object{
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User", schemaURN}, "userName": name, "externalId": "sub." + p.marker(),
+		"displayName": "Name " + p.marker(), "emails": []object{{"value": p.email(), "primary": true}}, "active": true,
+		"title": fmt.Sprint("title.", p.marker(), version), schemaURN: object{"a0": "a0." + p.marker()},
+	}
+}
+
+func group(name string, members []object) object {
+	return object{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": members}
+}
+
+func patch(operations ...object) object {
+	return object{"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"}, "Operations": operations}
+}
+
+func replace(path string, value any) object {
+	return object{"op": "replace", "path": path, "value": value}
+}
+
+// scim sends a request as the identity provider. Sometimes a dry run precedes it, which must predict its status.
+func (t *turn) scim(method, resource, id string, body any) {
+	intent, path := t.next, "/"+resource
+	if method != http.MethodPost {
+		if path += "/" + id; id == "" {
+			return
+		}
+	}
+	idp := t.credential("IdP", (*turn).createToken)
+	if idp == nil {
+		return
+	}
+	var predicted response
+	if record := t.now.record(); t.chance(15) && record["scim"] == "active" && !record.is("scim_paused") {
+		trial := object{"method": method, "path": path}
+		if body != nil {
+			trial["body"] = body
+		}
+		predicted = t.subturn().as(operator).preview(do.DryRunScim.Row, trial)
+	}
+	t.next = intent
+	actual := t.as(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
+		return t.send(t.region, idp, method, t.scimPath(path), body)
+	})
+	if predicted.ok() && predicted.json().number("status") != actual.status {
+		t.fail(previews, "the dry run predicted another status", "%s", predicted.body)
+	}
+}
+
+func (t *turn) provisioned() object { return t.any("user", has("source", "scim")) }
+
+// ownPerson returns the person who has a user's address. Users of another organization get somebody of this one.
+func (t *turn) ownPerson(user object) *person {
+	for _, p := range t.people {
+		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {
+			return p
+		}
+	}
+	return t.person()
+}
+
+var groupNames = []string{"Engineering", "Sales", "Support"}
+
+// providerSteps are what the identity provider does, and time.
+var providerSteps = []stepKind{
+	{8, func(t *turn) {
+		p := t.person()
+		t.choosing(p.email()).scim(http.MethodPost, "Users", "", p.document(t.rng.IntN(4)))
+	}},
+	{3, func(t *turn) {
+		user := t.provisioned()
+		p := t.ownPerson(user)
+		t.choosing(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.document(t.rng.IntN(4)))
+	}},
+	{5, func(t *turn) {
+		user := t.provisioned()
+		t.next.removed = user.id()
+		t.scim(http.MethodPatch, "Users", user.id(), patch(replace("active", false), replace("title", "title."+t.ownPerson(user).marker()+"left")))
+	}},
+	{2, func(t *turn) {
+		id := t.any("user", has("active", false)).id()
+		t.choosing(id).scim(http.MethodPatch, "Users", id, patch(replace("active", true)))
+	}},
+	{1, func(t *turn) { // The request fails, and the sync log keeps its body.
+		user := t.provisioned()
+		t.scim(http.MethodPatch, "Users", user.id(), patch(replace("active", "maybe "+t.ownPerson(user).marker())))
+	}},
+	{5, func(t *turn) {
+		t.next.removed = t.provisioned().id()
+		t.scim(http.MethodDelete, "Users", t.next.removed, nil)
+	}},
+	{2, func(t *turn) { t.scim(http.MethodPost, "Groups", "", group(pick(t, groupNames...), []object{})) }},
+	{4, func(t *turn) {
+		user := pick(t, t.now.where("user", has("source", "scim"))...)
+		members := []object{{"value": user.id(), "display": user.text("display_name")}}
+		t.scim(http.MethodPatch, "Groups", t.any("group").id(), patch(object{"op": pick(t, "add", "add", "remove"), "path": "members", "value": members}))
+	}},
+	{1, func(t *turn) { t.scim(http.MethodDelete, "Groups", t.any("group").id(), nil) }},
+	{5, func(t *turn) {
+		if id := t.signIn(t.person().email()); id != "" {
+			t.checkWithheld(t.organization, "an application", t.claims(t.browsers[id]))
+		}
+	}},
+	{2, func(t *turn) {
+		days := pick(t, 2, 2, 31)
+		t.next.global = true
+		t.as(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
+			t.advance(time.Duration(days) * 24 * time.Hour)
+			t.sweep()
+			return response{status: http.StatusOK}
+		})
+	}},
+	{5, func(t *turn) { t.compareMirrors() }},
+}

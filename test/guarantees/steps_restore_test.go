@@ -1,0 +1,154 @@
+package guarantees
+
+import (
+	"slices"
+	"strings"
+)
+
+// restoreRequest returns a request to restore from a random backup, and the ids that it chooses.
+func (t *turn) restoreRequest() (request object, also []string) {
+	request = object{"backup": pick(t, t.backups...), "exactly": !t.deleted && t.chance(20)}
+	if t.chance(35) {
+		var held []string
+		for _, step := range t.subturn().as(operator).preview(do.PreviewRecovery.Row, request).json().objects("steps") {
+			if step["outcome"] == "chosen" {
+				held = append(held, step.id())
+			}
+		}
+		// Steps are sorted by id within a part, and ids differ between runs.
+		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(t.names[a], t.names[b]) })
+		if len(held) > 0 {
+			also = []string{pick(t, held...)}
+			request["also"] = also
+		}
+	}
+	return request, also
+}
+
+// restore previews a restore, runs it, and compares the two. It returns nil if the restore was refused.
+func (t *turn) restore(request object, also []string) object {
+	t.as(operator)
+	predicted := t.preview(do.PreviewRecovery.Row, request)
+	before, wasDeleted := t.now, t.deleted
+	actual := t.choosing(also...).do(do.RecoverOrganization.Row, request)
+	if predicted.status != actual.status {
+		t.fail(previews, "the preview has another status than the restore", "%s, then %s", predicted.body, actual.body)
+	}
+	if !actual.ok() {
+		return nil
+	}
+	for _, field := range []string{"steps", "done", "gain", "lose"} {
+		if want, got := encode(predicted.json()[field]), encode(actual.json()[field]); want != got {
+			t.fail(previews, "the restore differs from its preview in "+field, "%s, then %s", want, got)
+		}
+	}
+	t.checkWebhookSecrets()
+	if !wasDeleted {
+		t.checkCounts(predicted.json(), before)
+		t.checkListed(predicted.json(), before)
+	}
+	return actual.json()
+}
+
+// derived reports whether a change can follow from the change of another resource.
+func derived(c change) bool {
+	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
+		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
+		c.kind == "client" && c.field == "tokens" || c.kind == "rules"
+}
+
+// checkListed checks that a preview had a step for each resource that changed.
+func (t *turn) checkListed(predicted object, before *observation) {
+	for _, c := range changes(before.facts, t.now.facts) {
+		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool { return step.id() == c.id && step["outcome"] == "done" })
+		if !listed && (!derived(c) || predicted.number("done") == 0) {
+			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c, encode(predicted["steps"]))
+		}
+	}
+}
+
+// restoreAndUndo restores a live organization. Sometimes it then undoes that, which must return to what was there.
+func (t *turn) restoreAndUndo() {
+	before := t.now
+	restored := t.restore(t.restoreRequest())
+	if restored.text("undo") == "" || t.chance(50) {
+		return
+	}
+	between := t.now
+	if t.restore(object{"backup": restored["undo"], "exactly": true}, nil) == nil {
+		t.fail(previews, "an undo was refused", "%s", restored["undo"])
+	}
+	for _, c := range changes(before.facts, t.now.facts) {
+		if !t.undoMayLeave(c, between) {
+			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v", c)
+		}
+	}
+}
+
+// undoMayLeave reports whether another guarantee forbids an undo to revert a change.
+func (t *turn) undoMayLeave(c change, between *observation) bool {
+	switch c.kind {
+	case "session", "link": // They end with their user or connection, and never return.
+		return c.after == ""
+	case "token", "client", "key":
+		return c.after == ""
+	case "deleted user": // It has another time of deletion.
+		return true
+	case "connection":
+		return c.field == "enabled" && c.after == "false" || c.field == "rotating"
+	case "schema":
+		return c.field == "attributes" && len(c.after) > len(c.before)
+	case "organization":
+		return c.field == "sign_in" && between.record().object("sign_in").is("require_sso")
+	}
+	return false
+}
+
+// deleteOrganization deletes an organization, sometimes while the backup location is full. The next step on it restores it.
+func (t *turn) deleteOrganization() {
+	if len(t.backups) == 0 || t.chance(20) {
+		t.takeBackup()
+	}
+	t.actor = t.chooseActor(do.DeleteOrganization.Row)
+	full := t.chance(25)
+	if full {
+		t.trace = append(t.trace, "the backup location is full during the next request")
+	}
+	t.region.location.setFull(full)
+	deleted := t.do(do.DeleteOrganization.Row, nil)
+	t.region.location.setFull(false)
+	if t.actor == operator {
+		t.require(deleted)
+	}
+	t.lossy = full && deleted.ok()
+}
+
+// restoreDeleted restores a deleted organization. If a copy was saved, nobody may be lost.
+func (t *turn) restoreDeleted() {
+	before, lossy := t.now, t.lossy
+	s := t.subturn()
+	if s.restore(s.restoreRequest()) == nil || t.deleted {
+		t.fail(availability, "a deleted organization cannot be restored", "%s", t.slug)
+	}
+	for _, user := range before.resources["user"] {
+		if t.now.find("user", user.id()) == nil && !lossy && user.object("invitation")["expires_at"] == nil {
+			t.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
+		}
+	}
+}
+
+func (t *turn) takeBackup() {
+	t.trace = append(t.trace, "the operator takes a backup of "+t.region.ID)
+	t.backUp(t.region)
+}
+
+// restoreSteps back up, delete and restore organizations.
+var restoreSteps = []stepKind{
+	{6, (*turn).takeBackup},
+	{9, func(t *turn) {
+		if len(t.backups) > 0 {
+			t.restoreAndUndo()
+		}
+	}},
+	{4, (*turn).deleteOrganization},
+}

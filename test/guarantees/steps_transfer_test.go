@@ -1,0 +1,115 @@
+package guarantees
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+)
+
+// upload sends the parts of an archive to a region, and returns its index.
+func (t *turn) upload(archive response, to *region) object {
+	envelopes := t.require(archive).lines()
+	for _, part := range envelopes[:len(envelopes)-1] {
+		t.admin(to, do.AddArchivePart.Row, part)
+	}
+	return envelopes[len(envelopes)-1]
+}
+
+// move moves the organization to the other region, or gives up on the way.
+func (t *turn) move() {
+	from, to := t.region, t.otherRegion(t.region)
+	t.require(t.as(operator).do(do.RequestMove.Row, t.admin(to, do.GetDestination.Row, nil).json()))
+	consent := object{"region": to.ID}
+	if !t.subturn().do(do.ConsentToMove.Row, consent).ok() {
+		if owner := t.signedIn("owner"); owner == nil || !t.subturn().as(owner).do(do.ConsentToMove.Row, consent).ok() {
+			t.require(t.do(do.CancelMove.Row, nil))
+			return
+		}
+	}
+	t.require(t.do(do.FreezeMove.Row, nil))
+	before := t.now
+	if t.chance(20) {
+		t.upload(t.admin(from, do.CreateArchive.Row, object{}, t.id), to)
+		t.admin(to, do.DeleteArchiveParts.Row, nil, t.id)
+		t.require(t.do(do.UnfreezeMove.Row, nil))
+		t.require(t.do(do.CancelMove.Row, nil))
+		return
+	}
+	t.perform("move", "move to "+to.ID, nil, func() response {
+		index := t.upload(t.admin(from, do.CreateArchive.Row, object{}, t.id), to)
+		arrival := t.admin(to, do.ImportArchive.Row, object{"index": index}).json()
+		t.region, t.backups = to, nil
+		return t.admin(from, do.FinishMove.Row, arrival["receipt"], t.id)
+	})
+	for _, c := range changes(before.facts, t.now.facts) {
+		if slices.Contains([]string{"user", "deleted user", "group", "team", "rules", "schema", "link"}, c.kind) {
+			t.fail(previews, "a move changed "+c.kind+" "+c.field, "%v", c)
+		}
+	}
+}
+
+// testCopy copies the organization to the other region, erases somebody in the copy, and deletes the copy.
+func (t *turn) testCopy() {
+	to, before := t.otherRegion(t.region), t.now
+	victim := pick(t, t.now.where("user", isNot("source", "root"))...)
+	t.as(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil, func() response {
+		order := object{"copy_for": t.admin(to, do.GetDestination.Row, nil).json()}
+		index := t.upload(t.admin(t.region, do.CreateArchive.Row, order, t.id), to)
+		arrival := t.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
+		if !arrival.ok() {
+			t.admin(to, do.DeleteArchiveParts.Row, nil, t.id)
+			return arrival
+		}
+		id := arrival.json().id()
+		t.checkState(to)
+		if victim != nil {
+			t.send(to, operator, http.MethodPost, address(do.ConvertUsers.Row, id), object{"ids": []string{victim.id()}, "to": "invited"})
+			t.send(to, operator, http.MethodDelete, address(do.DeleteUser.Row, id, victim.id())+"?erase=true", nil)
+		}
+		return t.admin(to, do.DeleteOrganization.Row, nil, id)
+	})
+	if changed := changes(before.facts, t.now.facts); len(changed) > 0 {
+		t.fail(isolation, "a test copy changed its original", "%v", changed)
+	}
+}
+
+// importRow returns a new row for a person, or one that was imported before, possibly for somebody who is erased by now.
+func (t *turn) importRow() object {
+	if len(t.imported) > 0 && t.chance(50) {
+		return pick(t, t.imported...)
+	}
+	p := t.person()
+	document := p.document(0)
+	delete(document, schemaURN)
+	row := object{"reference_id": p.referenceID(), "resource": document, "roles": []string{pick(t, roles...)}}
+	if t.chance(25) {
+		row["scim_id"] = "scim-" + p.referenceID()
+	}
+	return row
+}
+
+func (t *turn) importPerson() {
+	row := t.importRow()
+	part := func(dryRun bool) object {
+		return object{"dry_run": dryRun, "organization": object{"known_as": t.slug}, "people": []object{row}}
+	}
+	predicted := t.preview(do.ImportPart.Row, part(true))
+	actual := t.do(do.ImportPart.Row, part(false))
+	if !actual.ok() {
+		return
+	}
+	want, got := t.require(predicted).json().objects("people")[0], actual.json().objects("people")[0]
+	if want["outcome"] != got["outcome"] || encode(want["notes"]) != encode(got["notes"]) {
+		t.fail(previews, "the import differs from its dry run", "%s, then %s", encode(want), encode(got))
+	}
+	if got["outcome"] != "refused" {
+		t.imported = append(t.imported, row)
+	}
+}
+
+// transferSteps bring data from elsewhere.
+var transferSteps = []stepKind{
+	{3, (*turn).move},
+	{2, (*turn).testCopy},
+	{7, (*turn).importPerson},
+}

@@ -1,0 +1,215 @@
+package guarantees
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"domicile/cmd/domicile/node/services/servicestest"
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/internal/api"
+	"domicile/internal/egress/dnstest"
+	"domicile/oidc/oidctest"
+)
+
+var do = api.Do
+
+// world is the system under test, and the model of it.
+type world struct {
+	t             *testing.T
+	clock         fsmtest.Clock
+	dns           *dnstest.Server
+	provider      *oidctest.Provider
+	receiver      *httptest.Server // of webhooks
+	loopback      http.Transport
+	regions       []*region
+	organizations []*organization
+
+	operation string // that is being checked
+	trace     []string
+	succeeded map[string]int
+	unique    int
+
+	mu            sync.Mutex
+	clientSecrets []string // guarded by mu: client secrets that the provider got since the last check
+	delivery      delivery // guarded by mu: the last one that the receiver got
+}
+
+// organization is the model of one organization.
+type organization struct {
+	id, slug string
+	region   *region
+	people   []*person
+	backups  []string // in its region, since it arrived there
+
+	// now is the last observation. It stays while the organization is deleted.
+	now     *observation
+	deleted bool
+	lossy   bool // it was deleted while no copy could be written
+
+	credentials []*credential
+	browsers    map[string]*oidctest.Browser // by user id
+	imported    []object                     // rows that an import accepted
+	model
+}
+
+// person is a name in the pool. Every value of a person contains their marker, so that the bytes can be searched for it.
+type person struct {
+	organization *organization
+	name, domain string
+	generation   int // rises when the person is erased, because their values must not be sent again
+}
+
+func (o *organization) markerPrefix() string { return "zq" + o.slug + "-" }
+
+func (p *person) marker() string {
+	return fmt.Sprintf("%s%s%dz", p.organization.markerPrefix(), p.name, p.generation)
+}
+
+func (p *person) email() string { return p.marker() + "@" + p.domain }
+
+func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
+
+// referenceID has no marker, because it stays in the event user.erased. All organizations use the same ones.
+func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
+
+func (o *organization) domains() []string {
+	return []string{o.slug + ".example", o.slug + "-labs.example"}
+}
+
+func newWorld(t *testing.T) *world {
+	w := &world{t: t, dns: sharedDNS(t), succeeded: map[string]int{}}
+	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
+	w.provider = must(oidctest.New(oidctest.Config{Now: w.clock.Now}))
+	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
+		body, _ := io.ReadAll(request.Body)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.delivery = delivery{request.Header, body}
+	}))
+	for _, description := range servicestest.Regions() {
+		w.regions = append(w.regions, w.newRegion(description))
+	}
+	return w
+}
+
+var dnsServers sync.Map // by test
+
+// sharedDNS returns one name server for all runs of a test, because it stops only with the test.
+func sharedDNS(t *testing.T) *dnstest.Server {
+	start, _ := dnsServers.LoadOrStore(t, sync.OnceValue(func() *dnstest.Server { return dnstest.New(t) }))
+	return start.(func() *dnstest.Server)()
+}
+
+func (w *world) close() {
+	w.loopback.CloseIdleConnections()
+	w.receiver.Close()
+	w.provider.Close()
+}
+
+// RoundTrip sends a request to a region in this process, or to the identity provider.
+func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
+	for _, r := range w.regions {
+		if strings.HasPrefix(request.URL.String(), r.URL+"/") {
+			return r.serve(request), nil
+		}
+	}
+	if !strings.HasPrefix(request.URL.String(), w.provider.Issuer()+"/") {
+		return nil, fmt.Errorf("%s is not a part of the test", request.URL.Host)
+	}
+	return w.loopback.RoundTrip(request)
+}
+
+func (w *world) advance(d time.Duration) {
+	w.clock.Advance(d)
+	for _, r := range w.regions {
+		r.ledger.Advance(d)
+	}
+}
+
+// sweep applies a command without an effect, because expired records are removed only when an entry is applied.
+func (w *world) sweep() {
+	for _, r := range w.regions {
+		r.ledger.Must("", &command.RaiseLevel{Level: command.MaxLevel})
+	}
+}
+
+func (w *world) otherRegion(r *region) *region {
+	if r == w.regions[0] {
+		return w.regions[1]
+	}
+	return w.regions[0]
+}
+
+// populate creates two organizations with one of everything.
+func (w *world) populate() {
+	w.operation = "setup"
+	for _, r := range w.regions {
+		r.application = w.admin(r, do.CreateApplication.Row, object{
+			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"}, "attributes": listedAttributes,
+		}).json().id()
+		w.admin(r, do.CreateRole.Row, object{"id": "billing", "name": "Billing"})
+		r.mirror.connect(w, r)
+	}
+	for _, slug := range []string{"acme", "globex"} {
+		w.organizations = append(w.organizations, w.newOrganization(slug))
+	}
+	w.backUp(w.regions[0])
+	w.check(&action{operation: "setup", actor: operator, global: true})
+}
+
+func (w *world) newOrganization(slug string) *organization {
+	o := &organization{slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, model: newModel()}
+	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
+		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
+	}
+	o.id = w.admin(o.region, do.CreateOrganization.Row, object{
+		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": "root@" + o.domains()[0]}, "scim": "active",
+		"phone": object{"may_change": true},
+	}).json().id()
+	admin := func(row api.Row, body any, ids ...string) object {
+		return w.admin(o.region, row, body, append([]string{o.id}, ids...)...).json()
+	}
+	for _, domain := range o.domains() {
+		request := w.newConnection(domain, false)
+		connection := admin(do.CreateConnection.Row, request)
+		w.registerClient(connection, request.text("client_secret"))
+		o.rotate(connection.id(), request.text("client_secret"))
+	}
+	admin(do.PutSchema.Row, schema(1), schemaURN)
+	admin(do.CreateTeam.Row, object{"name": "Support"})
+	hook := admin(do.CreateWebhook.Row, object{"name": "App", "url": w.receiver.URL})
+	o.rotate(hook.id(), hook.text("secret"))
+	token := admin(do.CreateScimToken.Row, object{"name": "IdP"})
+	idp := o.addCredential(&credential{kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.text("token"), mayChangeOwners: true}})
+	var members []object
+	for i, role := range []string{"owner", "administrator", "member"} {
+		user := w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"), o.people[i].document(0))).json()
+		members = append(members, object{"value": user.id()})
+		if role != "member" {
+			admin(do.GiveRole.Row, object{}, user.id(), role)
+		}
+	}
+	w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Groups"), group("Engineering", members[1:])))
+	admin(do.InviteUser.Row, object{"email": o.people[3].email(), "role": "administrator"})
+	o.now = w.observe(o)
+	return o
+}
+
+// backUp takes a backup of a region.
+func (w *world) backUp(r *region) {
+	w.advance(time.Second) // A backup is named after its second.
+	progress := w.admin(r, do.CreateBackup.Row, nil).lines()
+	name := progress[len(progress)-1].object("backup").text("name")
+	for _, o := range w.organizations {
+		if o.region == r && !o.deleted {
+			o.backups = append(o.backups, name)
+		}
+	}
+}
