@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,10 +16,9 @@ var credentialKinds = []string{"token", "client", "key", "setup link"}
 func (t *transition) checkRevocations() {
 	for _, id := range t.chosen {
 		delete(t.revoked, id)
-		for secret, owner := range t.retired {
-			if owner == id && t.action.operation == do.RecoverOrganization.ID {
-				delete(t.retired, secret)
-			}
+		if t.action.operation == do.RecoverOrganization.ID { // The caller chose the secret in the backup.
+			maps.DeleteFunc(t.retired, func(_, owner string) bool { return owner == id })
+			delete(t.secrets, id)
 		}
 	}
 	for _, kind := range credentialKinds {
@@ -79,11 +79,8 @@ func (t *transition) checkRevokedSecrets() {
 	}
 }
 
-// rotate records a new secret of a webhook or connection. The previous one stays valid until retire is called.
-func (m *model) rotate(id, secret string) {
-	m.retire(id)
-	m.secrets[id] = append(m.secrets[id], secret)
-}
+// rotate records a new secret of a webhook or connection. Earlier ones may stay valid until retire is called.
+func (m *model) rotate(id, secret string) { m.secrets[id] = append(m.secrets[id], secret) }
 
 // retire records that only the newest secret of a webhook or connection is valid.
 func (m *model) retire(id string) {
