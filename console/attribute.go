@@ -21,7 +21,7 @@ func (s *Service) listAttributes(ctx context.Context, at api.At, _ api.None) (ap
 	}
 	org, now := o.Record(), directory.Time(s.deps.Now().UnixMicro())
 	recipients := view.Recipients(org.ID)
-	return api.Attributes{Attributes: ledger.Each(attributesOf(o), func(name string) api.Attribute {
+	return api.Attributes{Withheld: org.Withheld, Attributes: ledger.Each(attributesOf(o), func(name string) api.Attribute {
 		shown := api.Attribute{Name: name, Withheld: directory.Lists(org.Withheld, name), Profile: directory.Lists(directory.ProfileAttributes, name)}
 		for _, r := range recipients {
 			if directory.Lists(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {

@@ -177,7 +177,7 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.Remember(remember.Result{ID: c.RequestID, Deadline: c.Deadline, Result: encodeResult(&result)})
+		f.state.Remember(remember.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.toRemember(result)})
 	}
 	return result, nil
 }
@@ -265,9 +265,13 @@ func raiseLevel(tx *applying, p *command.RaiseLevel) (command.Result, *directory
 		tx.state.SetFounded(tx.now)
 	}
 	begins := tx.state.Level() < command.FifthLevel && p.Level >= command.FifthLevel
+	completes := tx.state.Level() < command.TenthLevel && p.Level >= command.TenthLevel
 	tx.state.SetLevel(p.Level)
 	if begins {
 		tx.state.BeginFeed(tx.seq)
+	}
+	if completes {
+		tx.completeErasures()
 	}
 	return tx.changed(tx.now), nil
 }

@@ -46,7 +46,11 @@ func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) 
 	if refusal := tx.fits(a, p.Why); refusal != nil {
 		return command.Result{}, refusal
 	}
+	if p.Why != directory.ArrivalRestored {
+		tx.state.DropErasures(tx.organizationID)
+	}
 	tx.seq = tx.state.Adopt(a)
+	tx.completeErasuresOfArrival(a, p.Why)
 	tx.state.Reseal(tx.organizationID, p.Secrets)
 	feed.TellArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {

@@ -174,8 +174,10 @@ func endLocalSessions(tx *applying, o *state.Organization, held *directory.Crede
 	}
 }
 
-// forgetName is forget for the name that a user had.
+// forgetName follows every change or deletion of a user. It drops the credentials of a name that the user no longer has, and records that
+// name for a later erasure.
 func (tx *applying) forgetName(o *state.Organization, old *directory.User) {
+	tx.state.NoteFormerNames(o, old)
 	if old.Source == directory.SourceInvited {
 		tx.state.ForgetCredentials(o, old.UserNameKey)
 	}

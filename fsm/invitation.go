@@ -83,7 +83,7 @@ func (tx *applying) yield(o *state.Organization, old, next *directory.User) {
 			tx.state.PutGrant(o, &moved)
 		}
 	}
-	tx.state.RemoveInvited(o, old)
+	tx.state.RemoveInvited(o, old, next)
 }
 
 // endInvitations ends those of a person whom the identity provider ended.
@@ -92,7 +92,7 @@ func (tx *applying) endInvitations(o *state.Organization, ended *directory.User)
 		return
 	}
 	for _, user := range invitedAs(o, ended.UserNameKey, ended.Emails) {
-		tx.state.RemoveInvited(o, user)
+		tx.state.RemoveInvited(o, user, nil)
 	}
 }
 

@@ -117,15 +117,27 @@ func retell(tx *applying, old, next *directory.Organization) {
 			return directory.Lists(old.Withheld, name) != directory.Lists(next.Withheld, name) && directory.Overlaps(r.Attributes, name)
 		})
 	})
-	if tx.state.Level() < command.EighthLevel || !disclosure && slices.Equal(old.Domains, next.Domains) {
+	// A copy may outlive the key or webhook that filled it, and continue with another one.
+	anyCopy := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
+	if tx.state.Level() < command.EighthLevel || !disclosure && !anyCopy && slices.Equal(old.Domains, next.Domains) {
 		return
 	}
 	o, _ := tx.state.Write(next.ID)
 	for user := range o.AllUsers() {
-		if disclosure || old.Verifies(user.Email()) != next.Verifies(user.Email()) {
+		if disclosure || old.Verifies(user.Email()) != next.Verifies(user.Email()) || anyCopy && disclosedDifferently(user, old, next) {
 			o.Retell(user)
 		}
 	}
+}
+
+// disclosedDifferently reports whether a user has an attribute that only one of two records of the organization withholds.
+func disclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
+	for name := range user.AllAttributes() {
+		if directory.Lists(old.Withheld, name) != directory.Lists(next.Withheld, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // welcome mails a set-up link to a new root address and to new break-glass addresses.

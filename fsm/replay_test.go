@@ -102,6 +102,10 @@ var replays = []replay{
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},
 	{"replay_9", true, []string{"raise_level_9", "keep_node"}},
+	{"replay_10_erasure", false, []string{
+		"raise_level_10", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "move_user",
+		"append_sync_log", "delete_user_2", "erase_user",
+	}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }

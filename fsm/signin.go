@@ -31,6 +31,9 @@ func recordRefusals(tx *applying, o *state.Organization, p *command.RecordRefusa
 		if row.User != "" && !remembered(o, row.User) {
 			continue // erased meanwhile, and the row with it
 		}
+		if row.User == "" && tx.state.NameErasedSince(o, row.Email, row.At) {
+			continue
+		}
 		if tx.state.Level() < command.SixthLevel && o.Record().AccountKind(row.Email) == directory.AccountNone {
 			row.Email = ""
 		}

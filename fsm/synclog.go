@@ -49,6 +49,7 @@ func (tx *applying) log(row directory.SyncRow) {
 		row.At = tx.now
 	}
 	tx.logged++
+	tx.state.RedactErased(o, &row)
 	o.AppendSync(&row, tx.now, tx.state.Level())
 }
 

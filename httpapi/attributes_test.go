@@ -67,9 +67,9 @@ func TestAttributes_goToThoseWhoListThem(t *testing.T) {
 	}
 
 	before := e.lastAbout(ada, listing).ID
-	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"given_name"}})
+	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"cost_center"}})
 	if e.lastAbout(ada, listing).ID != before {
-		t.Error("an attribute that no key or webhook gets was withheld, and everybody is told again")
+		t.Error("an attribute that nobody has or gets was withheld, and everybody is told again")
 	}
 	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
 	if gets(listing, `{"department":"Sums"}`); e.lastAbout(ada, listing).Type != "user.updated" {

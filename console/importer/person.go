@@ -59,9 +59,12 @@ func (p *Part) find(a *arrival) (*directory.User, error) {
 		if user, ok := o.User(id); ok {
 			return user, p.agrees(user, a)
 		}
-		if o.Taken(id) || p.Draft.view.Erased(id) {
+		if o.Taken(id) || p.Draft.view.Erased(p.Organization, id) {
 			return nil, refuse("the person was deleted here")
 		}
+	}
+	if p.Draft.view.ErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID, append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
+		return nil, refuse("somebody with this id or address was deleted here, and erased; if this is another person, invite them")
 	}
 	if user, ok := o.UserByName(a.UserNameKey); ok || len(a.Emails) == 0 {
 		return user, nil

@@ -111,6 +111,8 @@ func (s *Service) current(view *state.View, id directory.OrganizationID, x *inde
 		return conflict("the archive is from a newer release; upgrade this cluster first")
 	case there:
 		return conflict("the organization exists here, as %s; if that is a test copy, delete it first", o.Record().Slug)
+	case x.Copy && tombstone.Arrived != 0 && made <= tombstone.Deleted: // The copy would replace what a restore of the original needs.
+		return conflict("the organization itself was deleted here after this copy was made; make a new copy")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet

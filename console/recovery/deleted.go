@@ -90,7 +90,7 @@ func withoutRevoked(fork *state.State, o *state.Organization, t *directory.Tombs
 		_, active := slices.BinarySearch(t.Active, user.Number)
 		_, inactive := slices.BinarySearch(t.Inactive, user.Number)
 		switch {
-		case !active && !inactive || now.Erased(user.ID):
+		case !active && !inactive || now.Erased(t.Organization, user.ID):
 			groups := slices.Collect(o.GroupsOf(user.Number))
 			fork.DeleteUser(o, user)
 			fork.ForgetCredentials(o, user.UserNameKey)
@@ -105,7 +105,7 @@ func withoutRevoked(fork *state.State, o *state.Organization, t *directory.Tombs
 		}
 	}
 	for _, deleted := range slices.Collect(o.DeletedUsers()) {
-		if now.Erased(deleted.User.ID) {
+		if now.Erased(t.Organization, deleted.User.ID) {
 			fork.EraseDeleted(o, deleted)
 		}
 	}

@@ -21,15 +21,6 @@ type DeletedUser struct {
 // Expired reports whether the time to restore it is over at now.
 func (d *DeletedUser) Expired(now Time) bool { return d.Expires != 0 && now >= d.Expires }
 
-// ErasedUser remembers that somebody is gone for good. A backup may still have them, and they must not come back from it.
-type ErasedUser struct {
-	User ResourceID
-	At   Time
-}
-
-// ErasedLife is how long that is remembered. It is longer than backups should be kept.
-const ErasedLife = 400 * day
-
 // FormerGroup is a group that the identity provider deleted. One that it makes with the same externalId takes its place: teams, mappings, what
 // was given by hand in its team, and restored memberships.
 type FormerGroup struct {

@@ -75,6 +75,17 @@ func Schema(f wire.Fields, s *directory.Schema) {
 func Erased(f wire.Fields, e *directory.ErasedUser) {
 	wire.Text(f, &e.User)
 	wire.Int(f, &e.At)
+	f.Later(wire.TenthLevel, func(f wire.Fields) {
+		wire.Text(f, &e.Organization)
+		wire.Text(f, &e.Hash)
+	})
+}
+
+func FormerName(f wire.Fields, n *directory.FormerName) {
+	wire.Text(f, &n.User)
+	wire.Text(f, &n.Name)
+	f.Bool(&n.External)
+	wire.Uint(f, &n.Seq)
 }
 
 func Reference(f wire.Fields, r *directory.Reference) {

@@ -17,6 +17,8 @@ var (
 		order:   func(a, b *directory.Team) bool { return a.ID < b.ID },
 		indexes: []*index[*directory.Team]{teamsByName},
 		version: func(t *directory.Team) uint64 { return t.Version },
+
+		impersonal: "It has the names of teams.",
 	})
 	teamsByName = &index[*directory.Team]{less: func(a, b *directory.Team) bool {
 		return a.NameKey < b.NameKey || a.NameKey == b.NameKey && a.ID < b.ID

@@ -10,6 +10,8 @@ var Brands = declare(table[*directory.Brand]{
 	frame: frameBrand, fields: record.Brand,
 	order:   func(_, _ *directory.Brand) bool { return false },
 	version: func(b *directory.Brand) uint64 { return b.Version },
+
+	impersonal: "It has settings of the organization.",
 })
 
 // Brand returns the organization's brand, which is the zero value where it has none.

@@ -274,7 +274,7 @@ func (o *Organization) Retell(user *directory.User) {
 	}
 }
 
-// touchErased notes that nobody can bring a person back.
+// touchErased notes that nobody can bring a person back. AddEvents then removes their record from earlier events.
 func (o *Organization) touchErased(user *directory.User) {
 	if o.changes != nil {
 		o.changes.Erased = append(o.changes.Erased, user)

@@ -89,6 +89,7 @@ func (c *checker) organization(v *View, o *Organization) {
 	c.sessions(o)
 	c.staged(o)
 	c.deleted(o)
+	c.formerNames(o)
 	c.invited(o)
 	c.imports(o)
 	c.connectionRequests(o)

@@ -14,6 +14,9 @@ var (
 		order:        lessImported,
 		indexes:      []*index[*directory.Imported]{importsOfRegion, importsBySCIMID},
 		organization: func(i *directory.Imported) directory.OrganizationID { return i.Organization },
+		forget: func(t *table[*directory.Imported], e *erasure) {
+			t.Delete(e.organization, &directory.Imported{ID: e.user.ID})
+		},
 	})
 	importsOfRegion = &index[*directory.Imported]{spans: true, less: lessImported}
 	importsBySCIMID = &index[*directory.Imported]{
@@ -27,6 +30,8 @@ var (
 	SCIMPaths = declare(table[*directory.SCIMPath]{
 		frame: frameSCIMPath, fields: record.SCIMPath,
 		order: func(_, _ *directory.SCIMPath) bool { return false },
+
+		impersonal: "It has a setting of the organization.",
 	})
 )
 
@@ -97,7 +102,7 @@ func (o *Organization) Awaited(name string, addresses []string) (*directory.User
 	return nil, false
 }
 
-// forgetImport drops what is kept of a user or group that is gone for good.
+// forgetImport drops what is kept of a group that is gone for good.
 func (o *Organization) forgetImport(id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok {
 		Imports.Delete(o, imported)

@@ -2,11 +2,9 @@ package state
 
 import (
 	"iter"
-	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
-	"domicile/fsm/wire"
 )
 
 // Invitations are the open ones, by person.
@@ -15,6 +13,9 @@ var Invitations = declare(table[*directory.Invitation]{
 	order:        func(a, b *directory.Invitation) bool { return a.User < b.User },
 	end:          func(i *directory.Invitation) directory.Time { return i.Expires },
 	organization: func(i *directory.Invitation) directory.OrganizationID { return i.Organization },
+	forget: func(t *table[*directory.Invitation], e *erasure) {
+		t.Delete(e.organization, &directory.Invitation{User: e.user.ID})
+	},
 })
 
 // Invitation finds the open invitation of a person, who may be deleted and restored meanwhile.
@@ -42,30 +43,18 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 	Invitations.Delete(o, &directory.Invitation{User: user})
 }
 
-// RemoveInvited removes somebody who was invited and never came, with all that was given to them.
-func (s *State) RemoveInvited(o *Organization, user *directory.User) {
+// RemoveInvited erases somebody who was invited and never came. Nobody asked for that, so an import may still add the person. heir is the user
+// who is about to take their place, or nil.
+func (s *State) RemoveInvited(o *Organization, user, heir *directory.User) {
 	s.DeleteUser(o, user)
 	s.ForgetCredentials(o, user.UserNameKey)
-	s.Forget(o, user)
-}
-
-// Forget drops what is kept of a user as long as it may be restored.
-func (s *State) Forget(o *Organization, user *directory.User) {
-	if o.touchErased(user); s.level >= wire.SeventhLevel {
-		erased.Put(s, &directory.ErasedUser{User: directory.ResourceID(strings.Clone(string(user.ID))), At: s.at})
-	}
-	o.forgetImport(user.ID)
-	s.forgetLogs(o, user)
-	s.ForgetGrants(o, user.Number)
-	s.DropInvitation(o, user.ID)
-	o.ForgetPhone(user.Number)
-	o.forgetReference(user)
+	s.newErasure(o, user, heir).run()
 }
 
 // endInvitation removes somebody who did not come in time, deleted or not.
 func (s *State) endInvitation(o *Organization, invitation *directory.Invitation) {
 	if user, ok := o.User(invitation.User); ok {
-		s.RemoveInvited(o, user)
+		s.RemoveInvited(o, user, nil)
 	} else if deleted, ok := o.DeletedUser(invitation.User); ok {
 		s.EraseDeleted(o, deleted)
 	}

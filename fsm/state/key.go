@@ -16,6 +16,8 @@ var Keys = declare(table[*directory.Key]{
 	},
 	hashes:       func(k *directory.Key) []directory.Hash { return []directory.Hash{k.Hash} },
 	organization: func(k *directory.Key) directory.OrganizationID { return k.Organization },
+
+	impersonal: "It names people by id.",
 })
 
 // KeyByHash finds a key of any organization and kind. The caller checks what it is good for and whether it has expired.

@@ -5,13 +5,48 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
+	"domicile/fsm/tree"
 )
 
-var messages = declare(table[*directory.Message]{
-	frame: frameMessage, fields: record.Message,
-	order: func(a, b *directory.Message) bool { return a.Seq < b.Seq || a.Seq == b.Seq && a.Ordinal < b.Ordinal },
-	most:  directory.MaxMessages,
-})
+var (
+	messages = declare(table[*directory.Message]{
+		frame: frameMessage, fields: record.Message,
+		order:   lessMessage,
+		indexes: []*index[*directory.Message]{messagesToPeople},
+		most:    directory.MaxMessages,
+		forget:  forgetMessages,
+	})
+	// messagesToPeople leaves out notices about the root user and break-glass addresses. They warn of a takeover, so no erasure may stop them.
+	messagesToPeople = &index[*directory.Message]{
+		only: func(m *directory.Message) bool {
+			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials || m.Kind == directory.MessageUserMoved
+		},
+		less: func(a, b *directory.Message) bool {
+			if a.Organization != b.Organization {
+				return a.Organization < b.Organization
+			}
+			return a.Subject < b.Subject || a.Subject == b.Subject && lessMessage(a, b)
+		},
+	}
+)
+
+func lessMessage(a, b *directory.Message) bool {
+	return a.Seq < b.Seq || a.Seq == b.Seq && a.Ordinal < b.Ordinal
+}
+
+// forgetMessages drops the emails that wait for delivery to a person.
+func forgetMessages(t *table[*directory.Message], e *erasure) {
+	if !e.complete() {
+		return
+	}
+	org := e.organization.record.ID
+	for _, name := range e.names {
+		rows := t.by(e.state, messagesToPeople).From(&directory.Message{Organization: org, Subject: name.text})
+		t.deleteAll(e.state, tree.While(rows, func(m *directory.Message) bool {
+			return m.Organization == org && m.Subject == name.text && e.covers(name, m.At, "")
+		}))
+	}
+}
 
 // Messages iterates over what waits for delivery, oldest first.
 func (t *tables) Messages() iter.Seq[*directory.Message] { return messages.all(t) }

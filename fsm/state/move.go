@@ -23,6 +23,8 @@ var (
 			}
 			return m.Modified + directory.ForwardingLife
 		},
+
+		impersonal: "It has names of organizations and clusters.",
 	})
 	// ArchiveParts wait for the command that makes an organization of them.
 	ArchiveParts = declare(table[*directory.ArchivePart]{
@@ -32,6 +34,8 @@ var (
 		},
 		end:  func(p *directory.ArchivePart) directory.Time { return p.Expires },
 		most: directory.MaxWaitingParts,
+
+		impersonal: "It has parts only of organizations that are not in this cluster, for a week at most.",
 	})
 )
 
@@ -74,6 +78,7 @@ func (t *tables) Left(name string) (last *directory.Move, found bool) {
 func (s *State) Leave(o *Organization, move *directory.Move) {
 	keys, webhooks := slices.Collect(s.KeysOf(o.record.ID)), slices.Collect(s.WebhooksOf(o.record.ID))
 	s.DeleteOrganization(o)
+	s.DropErasures(o.record.ID)
 	Moves.Put(s, move)
 	for _, key := range keys {
 		if key.Kind == directory.KeyOfProgram {

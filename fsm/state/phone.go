@@ -8,6 +8,9 @@ import (
 var phones = declare(table[*directory.Phone]{
 	frame: framePhone, fields: record.Phone,
 	order: func(a, b *directory.Phone) bool { return a.User < b.User },
+	forget: func(t *table[*directory.Phone], e *erasure) {
+		t.Delete(e.organization, &directory.Phone{User: e.user.Number})
+	},
 })
 
 // Phone returns what somebody did about their telephone number; it is never nil.
@@ -37,16 +40,10 @@ func (o *Organization) PhoneNumber(user *directory.User) directory.PhoneNumber {
 func (o *Organization) PutPhone(phone *directory.Phone) {
 	o.touchPerson(phone.User)
 	if phone.Own == "" && len(phone.Confirmed) == 0 {
-		o.ForgetPhone(phone.User)
+		phones.Delete(o, phone)
 		return
 	}
 	phones.Put(o, phone)
-}
-
-// ForgetPhone drops it: nobody can restore the person any more.
-func (o *Organization) ForgetPhone(user directory.Number) {
-	o.touchPerson(user)
-	phones.Delete(o, &directory.Phone{User: user})
 }
 
 func (c *checker) phones(o *Organization) {

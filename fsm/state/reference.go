@@ -13,6 +13,7 @@ var (
 		frame: frameReference, fields: record.Reference,
 		order:   func(a, b *directory.Reference) bool { return a.Kind < b.Kind || a.Kind == b.Kind && a.ID < b.ID },
 		indexes: []*index[*directory.Reference]{referencesByValue},
+		forget:  forgetReference,
 	})
 	referencesByValue = &index[*directory.Reference]{less: func(a, b *directory.Reference) bool {
 		return a.Kind < b.Kind || a.Kind == b.Kind && a.Value < b.Value
@@ -83,12 +84,10 @@ func (o *Organization) TrimReferences() {
 }
 
 // forgetReference drops the reference id of an erased user. The events of this command still carry it.
-func (o *Organization) forgetReference(user *directory.User) {
-	if references.Count(o) == 0 {
-		return
-	}
-	if old, had := references.Delete(o, &directory.Reference{Kind: directory.OfUser, ID: string(user.ID)}); had && o.changes != nil {
-		once(&o.changes.Forgotten, user.ID, func() string { return old.Value })
+func forgetReference(t *table[*directory.Reference], e *erasure) {
+	o := e.organization
+	if old, had := t.Delete(o, &directory.Reference{Kind: directory.OfUser, ID: string(e.user.ID)}); had && o.changes != nil {
+		once(&o.changes.Forgotten, e.user.ID, func() string { return old.Value })
 	}
 }
 

@@ -51,6 +51,8 @@ func (s *State) DropMessages() int {
 var knownNodes = declare(table[*directory.KnownNode]{
 	frame: frameKnownNode, fields: record.KnownNode,
 	order: func(a, b *directory.KnownNode) bool { return a.Name < b.Name },
+
+	impersonal: "It has the names of nodes.",
 })
 
 // KnownNode finds a node that is or was a member of the region, by its name.

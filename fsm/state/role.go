@@ -11,6 +11,8 @@ import (
 var Roles = declare(table[*directory.Role]{
 	frame: frameRole, fields: record.Role,
 	order: func(a, b *directory.Role) bool { return a.ID < b.ID },
+
+	impersonal: "It has settings of the region.",
 })
 
 // Role finds a role that the operator added.

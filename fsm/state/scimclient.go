@@ -14,6 +14,8 @@ var (
 		order:        lessSCIMClient,
 		indexes:      []*index[*directory.SCIMClient]{scimClientsAnywhere},
 		organization: func(c *directory.SCIMClient) directory.OrganizationID { return c.Organization },
+
+		impersonal: "It has credentials of identity providers.",
 	})
 	scimClientsAnywhere = &index[*directory.SCIMClient]{less: lessSCIMClient, spans: true}
 )

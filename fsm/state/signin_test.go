@@ -29,7 +29,7 @@ func logs(o *Organization) string {
 // unsigned is small without its sign-in.
 func unsigned(t *testing.T) (*State, *Organization) {
 	s, o := small(t)
-	o.ForgetSignIns("user-4")
+	signIns.erase(s.newErasure(o, &directory.User{ID: "user-4"}, nil))
 	return s, o
 }
 
@@ -56,8 +56,8 @@ func TestSignIns_queries(t *testing.T) {
 	}
 	view := s.Publish()
 	o, _ = s.Write("acme")
-	o.ForgetSignIns("user-1")
-	o.ForgetSignIns("nobody")
+	signIns.erase(s.newErasure(o, &directory.User{ID: "user-1"}, nil))
+	signIns.erase(s.newErasure(o, &directory.User{ID: "nobody"}, nil))
 	if got, want := logs(o), "[] [] []"; got != want {
 		t.Errorf("after the erasure %s", got)
 	}

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// table declares a kind of record: in which orders the ledger finds it, and when it ends. Writing, deleting, checking, sweeping, snapshots and
+// table declares a kind of record: in which orders the ledger finds it, and when it ends. Writing, deleting, checking, sweeping, snapshots, erasure and
 // the end of an organization follow from that. A table of the region keeps all of its records in one place, a table of organizations those of
 // each in its own; indexes may span these.
 //
@@ -30,6 +30,12 @@ type table[P any] struct {
 	organization func(P) directory.OrganizationID // returns the organization that a record names; nil: records name none
 	version      func(P) uint64                   // returns the place in the ledger of the command that wrote a record; nil: records have none
 	most         int                              // records in one place; 0: no rule about a number
+
+	outlives bool // The records of an organization stay when it is deleted.
+
+	// Every table sets one of these. forget is given the table, because a declaration cannot refer to its own variable.
+	forget     func(t *table[P], e *erasure) // removes the data of a person who is erased
+	impersonal string                        // why there is nothing to remove
 
 	blank func() P
 	clone func(P) P
@@ -216,7 +222,11 @@ func (t *table[P]) clear(o *Organization) {
 }
 
 // abandon removes from a table of the region what belongs to an organization.
-func (t *table[P]) abandon(s *State, id directory.OrganizationID) { t.deleteAll(s, t.of(s, id)) }
+func (t *table[P]) abandon(s *State, id directory.OrganizationID) {
+	if !t.outlives {
+		t.deleteAll(s, t.of(s, id))
+	}
+}
 
 // deleteAll removes records. They may come from the table itself.
 func (t *table[P]) deleteAll(at writer, records iter.Seq[P]) {
@@ -277,7 +287,7 @@ func sweep[P any](s *State, t *table[P], end func(o *Organization, record P)) {
 		}
 		var o *Organization
 		at := writer(s)
-		if t.organization != nil {
+		if t.organization != nil && !t.outlives {
 			o, _ = s.Write(t.organization(record))
 			at = o
 		}
@@ -304,6 +314,12 @@ type kept interface {
 }
 
 func (t *table[P]) tag() byte { return t.frame }
+
+func (t *table[P]) erase(e *erasure) {
+	if t.forget != nil {
+		t.forget(t, e)
+	}
+}
 
 func (t *table[P]) snapshot(f frameWriter, at place) { t.frames(f, t.all(at)) }
 

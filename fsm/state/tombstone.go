@@ -15,6 +15,8 @@ var tombstones = declare(table[*directory.Tombstone]{
 	end: func(t *directory.Tombstone) directory.Time {
 		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedLife
 	},
+
+	impersonal: "It has numbers and hashes.",
 })
 
 // Tombstone returns a copy of an organization's tombstone; its times are 0 for what did not happen.

@@ -18,6 +18,8 @@ var transactions = declare(table[*transaction]{
 	},
 	order: func(a, b *transaction) bool { return less(a.hash, b.hash) },
 	end:   func(t *transaction) directory.Time { return t.expires + 1 }, // it may still be used at that very time
+
+	impersonal: "It has hashes of random values.",
 })
 
 // TransactionUsed reports whether a sign-in transaction was consumed.

@@ -15,6 +15,8 @@ var Webhooks = declare(table[*directory.Webhook]{
 		return a.Organization < b.Organization || a.Organization == b.Organization && a.ID < b.ID
 	},
 	organization: func(w *directory.Webhook) directory.OrganizationID { return w.Organization },
+
+	impersonal: "It has settings, and a position in the feed.",
 })
 
 // Webhook finds a webhook of an organization, or one of the region itself.

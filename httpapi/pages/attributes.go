@@ -1,6 +1,10 @@
 package pages
 
 import (
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -10,20 +14,38 @@ var attributePages = []Page{
 	}},
 }
 
-func attributes(v *Visit) (any, error) { return ask(v, api.Do.ListAttributes, api.None{}) }
+type attributesPage struct {
+	Attributes     []attributeRow
+	CustomWithheld bool
+}
 
-// withhold changes one attribute. It spells out the word for all custom ones, so that the others stay as they are.
+type attributeRow struct {
+	api.Attribute
+	AsCustom bool // It is withheld with all custom attributes, and cannot be released alone.
+}
+
+func attributes(v *Visit) (any, error) {
+	all, err := ask(v, api.Do.ListAttributes, api.None{})
+	page := attributesPage{CustomWithheld: slices.Contains(all.Withheld, directory.CustomAttributes)}
+	for _, a := range all.Attributes {
+		page.Attributes = append(page.Attributes, attributeRow{a, page.CustomWithheld && directory.Lists([]string{directory.CustomAttributes}, a.Name)})
+	}
+	return page, err
+}
+
+// withhold adds one name to the organization's list, or removes it. All other entries stay as they are.
 func withhold(wanted bool, said string) Act {
 	return func(v *Visit) (Done, error) {
 		all, err := ask(v, api.Do.ListAttributes, api.None{})
 		if err != nil {
 			return Done{}, err
 		}
-		withheld := []string{}
-		for _, a := range all.Attributes {
-			if chosen := a.Name == v.Form.Get("name"); chosen && wanted || !chosen && a.Withheld {
-				withheld = append(withheld, a.Name)
-			}
+		name := v.Form.Get("name")
+		withheld := slices.DeleteFunc(append([]string{}, all.Withheld...), func(listed string) bool { return strings.EqualFold(listed, name) })
+		if wanted {
+			withheld = append(withheld, name)
+		} else if directory.Lists(withheld, name) {
+			return Done{Text: "The attribute stays withheld, because all custom attributes are."}, nil
 		}
 		patch, err := api.Named[api.OrganizationChange](map[string][]string{"withheld_attributes": withheld})
 		if err == nil {

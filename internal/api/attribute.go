@@ -28,6 +28,7 @@ type Recipient struct {
 // Attributes is a list of them.
 type Attributes struct {
 	Attributes []Attribute `json:"attributes"`
+	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The organization's own list. In it, custom stands for all attributes of its schemas, including future ones."`
 }
 
 // UserAttribute is an attribute that somebody has.

@@ -26,7 +26,7 @@ func TestMirror(t *testing.T) {
 	for name, story := range map[string]func(*saas){
 		"changes": mirrorChanges, "attributes": mirrorAttributes, "foreign_keys": mirrorForeignKeys, "whole_states": mirrorWholeStates,
 		"outages": mirrorOutages, "one_organization": mirrorOneOrganization, "moves": mirrorMoves, "refusals": mirrorRefusals,
-		"texts": mirrorTexts, "status": mirrorStatus, "manual": mirrorManual,
+		"texts": mirrorTexts, "status": mirrorStatus, "manual": mirrorManual, "withheld_without_a_key": mirrorDropsWhatWasWithheldWithoutAKey,
 	} {
 		t.Run(name, func(t *testing.T) { story(newSaaS(t, server, name)) })
 	}

@@ -22,11 +22,14 @@ import (
 )
 
 // newOtherCluster is a shell of a second cluster, in the first or second region, with the role that newCustomer uses.
-func newOtherCluster(t *testing.T, region int) *shell {
+func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	s := newShell(t, func(p *services.Parts) {
 		p.Region = p.Regions[region]
 		p.Identity.Region, p.Identity.Cluster = p.Region.ID, "cluster-2"
 		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
+		for _, change := range changes {
+			change(p)
+		}
 	})
 	s.run("role", "create", "--id", "billing", "--name", "Billing")
 	return s

@@ -1,0 +1,34 @@
+package move
+
+import (
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/internal/api"
+)
+
+// Its deletion would replace the record of the original's, without which a restore would bring back what was revoked or erased.
+func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
+	one, two := newHome(t, 0), newCluster(t, "us", "two")
+	old := envelopes(one.write(api.ArchiveOrder{CopyFor: new(destinationOf(two.here()))}))
+	one.moveTo(two)
+	two.log.Advance(time.Minute)
+	two.log.Must(acme, &command.EraseUser{ID: "bob"})
+	two.log.Must(acme, &command.DeleteOrganization{})
+	refused(t, "after this copy was made")(two.take(old))
+	if !two.view().Erased(acme, "bob") {
+		t.Error("the erasure is forgotten")
+	}
+}
+
+func TestMove_takesErasuresAlong(t *testing.T) {
+	us, eu := newHome(t, 0), newCluster(t, "eu", "two")
+	us.log.Must(acme, &command.EraseUser{ID: "bob"})
+	us.moveTo(eu)
+	for c, want := range map[*cluster]bool{us: false, eu: true} {
+		if view := c.view(); view.Erased(acme, "bob") != want || view.ErasedIdentity(acme, "", "", "real-bob@acme.example") != want {
+			t.Errorf("region %s: want that the erasure is known: %t", c.Region.ID, want)
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package directory
+
+import (
+	"slices"
+	"strings"
+)
+
+// ErasedUser remembers that somebody was erased, so that neither a backup nor an import brings them back. It has either the user's id, or the
+// hash of one value by which an import would identify them.
+type ErasedUser struct {
+	User         ResourceID
+	At           Time
+	Organization OrganizationID // empty before level 10
+	Hash         string
+}
+
+// ErasedLife is how long an erasure is remembered. It is longer than backups should be kept.
+const ErasedLife = 400 * day
+
+// FormerName is a user name, address or external id that a user no longer has. Erasing the user finds log rows by it.
+type FormerName struct {
+	User     ResourceID
+	Name     string
+	External bool   // Name is an external id
+	Seq      uint64 // of the command that replaced it
+}
+
+// MaxFormerNames limits the former names of one user. The oldest are dropped first.
+const MaxFormerNames = 100
+
+// LowerASCII lowers the case of ASCII letters. Unlike Fold, it does not depend on the toolchain's Unicode tables, so the ledger may call it.
+func LowerASCII(text string) string {
+	var lowered []byte
+	for i := range len(text) {
+		if c := text[i]; 'A' <= c && c <= 'Z' {
+			if lowered == nil {
+				lowered = []byte(text)
+			}
+			lowered[i] = c + ('a' - 'A')
+		}
+	}
+	if lowered == nil {
+		return text
+	}
+	return string(lowered)
+}
+
+var unescaper = strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">", `\`, "")
+
+// SearchKey returns the form in which values in logs are compared. It ignores the case of ASCII letters, and JSON's escaping.
+func SearchKey(text string) string {
+	if strings.Contains(text, `\`) {
+		text = unescaper.Replace(text)
+	}
+	return LowerASCII(text)
+}
+
+// Mentions returns the search keys of the values by which the row may identify a person, sorted.
+func (r *SyncRow) Mentions() []string {
+	var keys []string
+	if r.Resource != "Group" {
+		keys = append(keys, SearchKey(string(r.ID)))
+		if !r.Changed { // The name in a successful write belongs to the user with that id.
+			keys = append(keys, SearchKey(r.Name))
+		}
+	}
+	for _, text := range []string{r.Detail, r.Document, r.Operations} {
+		keys = appendValues(keys, text)
+	}
+	for _, text := range r.LeftOut {
+		keys = appendValues(keys, text)
+	}
+	slices.Sort(keys)
+	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" || key == Erased })
+}
+
+// appendValues appends the search keys of the quoted strings and the e-mail addresses in a text. The text may be JSON, a filter, a message, or a
+// truncated part of one, so it is split at quotes and not parsed.
+func appendValues(keys []string, text string) []string {
+	for text != "" {
+		var part string
+		part, text, _ = strings.Cut(text, `"`)
+		if strings.Contains(part, "@") {
+			for word := range strings.FieldsFuncSeq(SearchKey(part), endsAddress) {
+				if strings.Contains(word, "@") {
+					keys = append(keys, strings.Trim(word, ".'"))
+				}
+			}
+		}
+		isSyntax, isMemberName := strings.IndexAny(part, ":,{}[]") == 0, strings.HasPrefix(text, ":")
+		if !isSyntax && !isMemberName {
+			keys = append(keys, SearchKey(part))
+		}
+	}
+	return keys
+}
+
+func endsAddress(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
+
+// DropContents removes all that the row quotes from its request, except for the resource's id and name.
+func (r *SyncRow) DropContents() {
+	r.Document, r.Operations, r.LeftOut = "", "", nil
+	if r.Detail != "" {
+		r.Detail = Erased
+	}
+}
+
+// Anonymize is DropContents for a row whose resource is an erased person.
+func (r *SyncRow) Anonymize() {
+	r.DropContents()
+	if r.Name != "" {
+		r.Name = Erased
+	}
+}
+
+// WithoutValues returns a copy of the error whose message has neither quoted values nor e-mail addresses.
+func (e *Error) WithoutValues() *Error {
+	next := *e
+	if first, last := strings.IndexByte(e.Detail, '"'), strings.LastIndexByte(e.Detail, '"'); first < last {
+		next.Detail = e.Detail[:first] + `"…"` + e.Detail[last+1:]
+	}
+	words := strings.Split(next.Detail, " ")
+	for i, word := range words {
+		if strings.Contains(word, "@") {
+			words[i] = "…"
+		}
+	}
+	next.Detail = strings.Join(words, " ")
+	return &next
+}

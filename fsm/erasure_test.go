@@ -1,0 +1,383 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"reflect"
+	"regexp"
+	"slices"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// marker is in every value of the person whom these tests erase.
+var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
+
+const oneDay = directory.Time(24 * 3600 * 1_000_000)
+
+func newLedgerAt(t *testing.T, level uint64) *ledger {
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: level})
+	return l.acme(2)
+}
+
+func personFields(address, externalID, name string) command.UserFields {
+	key := directory.Fold(address)
+	return command.UserFields{
+		Active: true, UserName: address, UserNameKey: key, ExternalID: externalID, DisplayName: name, Emails: []string{key},
+		Attributes: fmt.Sprintf(`{"userName":%q,"externalId":%q,"displayName":%q,"title":%q}`, address, externalID, name, "Title of "+name),
+	}
+}
+
+// sync applies a command as a request of the identity provider, one second later.
+func (l *ledger) sync(p command.Payload, operations string) {
+	l.Helper()
+	l.now += 1_000_000
+	if result := l.noted(p, directory.SyncNote{Method: directory.SyncPatch, Operations: operations}); result.Error != nil {
+		l.Fatalf("%s: %v", p.Kind(), result.Error)
+	}
+}
+
+func (l *ledger) logFailures(rows ...directory.SyncRow) {
+	l.Helper()
+	for i := range rows {
+		rows[i].Status = 400
+	}
+	l.do("acme", &command.AppendSyncLog{Rows: rows})
+}
+
+func (l *ledger) logRefusal(address string, at directory.Time) {
+	l.Helper()
+	l.do("acme", &command.RecordRefusals{Rows: []directory.SignIn{{At: at, Way: directory.WayProvider, Reason: "unknown", Email: address}}})
+}
+
+// markers returns the places where a snapshot has a marker.
+func (l *ledger) markers() []string {
+	l.Helper()
+	var snapshot bytes.Buffer
+	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+		l.Fatal(err)
+	}
+	if err := l.fsm.View().Check(); err != nil {
+		l.Fatal(err)
+	}
+	return marker.FindAllString(snapshot.String(), -1)
+}
+
+// leaveTraces creates the user ann, and spreads her values over all parts of the ledger that can have them.
+func (l *ledger) leaveTraces() {
+	l.do("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker One")})
+	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
+	l.do("acme", &command.PutPhone{User: "ann", Number: "+4930999000"})
+	l.do("acme", &command.MoveUser{ID: "ann", UserFields: personFields("marker2@acme.example", "", "Marker Two")})
+	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
+	l.do("acme", &command.PutSCIMID{ID: "ann", SCIMID: "marker-scim"})
+	third := personFields("Marker3@acme.example", "marker-id-3", "Marker Three")
+	third.Emails = append(third.Emails, "marker3b@acme.example")
+	l.sync(&command.ReplaceUser{ID: "ann", UserFields: third}, `[{"op":"replace","path":"title","value":"marker"}]`)
+	l.sync(&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+		DisplayName: "Group", DisplayNameKey: "group", Attributes: `{"displayName":"Group"}`,
+	}}, "")
+	l.sync(&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{"ann"}},
+		`[{"op":"add","path":"members","value":[{"display":"Marker Three","value":"ann"}]}]`)
+	last := personFields("marker4@acme.example", "marker-id-4", "Marker Four")
+	l.sync(&command.ReplaceUser{ID: "ann", UserFields: last}, "")
+	signIn := l.signIn(0, 1)
+	signIn.User, signIn.Subject = "ann", "marker-subject"
+	l.do("acme", signIn)
+	l.logRefusal("marker3b@acme.example", l.now)
+	l.logFailures(
+		directory.SyncRow{Resource: "User", ID: "ann", Detail: `"marker" is not a boolean`, Document: `{"active":"marker"}`},
+		directory.SyncRow{Resource: "User", ID: "marker-scim", Document: `{"nickName":"marker"}`},
+		directory.SyncRow{Resource: "User", ID: "marker4@acme.example", Detail: "there is no user marker4@acme.example."},
+		directory.SyncRow{Resource: "User", Name: "MARKER2@acme.example", Document: `{"title":"marker","userName":"MARKER2@acme.example"}`},
+		directory.SyncRow{Resource: "User", SyncNote: directory.SyncNote{Operations: `filter=externalId eq "marker-id-3" and`}},
+		directory.SyncRow{Resource: "User", ID: userID(0), Name: "user.0@acme.example", Detail: `userName "marker4@acme.example" is taken`},
+		directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: `{"members":[{"display":"Marker Four"}]}`},
+		directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", SyncNote: directory.SyncNote{LeftOut: []string{"members: marker1@acme.example"}}},
+		directory.SyncRow{Document: `{"Operations":[{"path":"emails[value eq \"marker3b@acme.example\"]"}]}`},
+	)
+	l.refuse("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: last}, directory.KindConflict)
+}
+
+func TestErasure_leavesNoValue(t *testing.T) {
+	for name, erase := range map[string]func(*ledger){
+		"by an owner": func(l *ledger) {
+			l.sync(&command.DeleteUser{ID: "ann"}, "")
+			l.sync(&command.EraseUser{ID: "ann"}, "")
+		},
+		"with the deletion": func(l *ledger) { l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "") },
+		"after 30 days": func(l *ledger) {
+			l.sync(&command.DeleteUser{ID: "ann"}, "")
+			l.now += directory.DeletedLife
+			l.do("", &command.AckMessages{})
+		},
+		"beyond the limit of deleted users": func(l *ledger) {
+			l.sync(&command.DeleteUser{ID: "ann"}, "")
+			for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
+				var batch []command.Command
+				for i := from; i < from+100; i++ {
+					batch = append(batch, l.command("acme", createUserCommand(i)), l.command("acme", &command.DeleteUser{ID: userID(i)}))
+				}
+				for i := range batch {
+					batch[i].Actor = "token:1" // The audit log would otherwise push out her rows.
+				}
+				l.send(batch...)
+			}
+		},
+		"on a node that has restarted": func(l *ledger) {
+			var snapshot bytes.Buffer
+			if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+				l.Fatal(err)
+			}
+			l.restart(&snapshot)
+			l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLedgerAt(t, command.TenthLevel)
+			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true}) // so that the index of the sync log has to catch up
+			l.leaveTraces()
+			hashes := l.auditHashes()
+			erase(l)
+			if found := l.markers(); len(found) > 0 {
+				t.Errorf("the snapshot has %q", found)
+			}
+			if got := l.auditHashes(); len(got) < len(hashes) || !slices.Equal(got[:len(hashes)], hashes) {
+				t.Error("the hashes of the audit log have changed")
+			}
+			if !slices.ContainsFunc(l.syncLog(), func(row *directory.SyncRow) bool { return row.ID == userID(0) && row.Name == "user.0@acme.example" }) {
+				t.Error("a row about another user has lost that user's name")
+			}
+			if view := l.fsm.View(); !view.Erased("acme", "ann") || view.Erased("other", "ann") ||
+				!view.ErasedIdentity("acme", "", "marker-scim") || !view.ErasedIdentity("acme", "", "", "marker1@acme.example") ||
+				view.ErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
+				t.Error("the erasure is not remembered for exactly this organization")
+			}
+		})
+	}
+}
+
+func (l *ledger) restart(snapshot *bytes.Buffer) {
+	l.Helper()
+	l.fsm = newFSM(l.TB)
+	if err := l.fsm.Restore(io.NopCloser(snapshot)); err != nil {
+		l.Fatal(err)
+	}
+}
+
+func (l *ledger) auditHashes() (hashes []directory.Hash) {
+	for row := range l.organization("acme").AuditFrom(0) {
+		hashes = append(hashes, row.Hash())
+	}
+	return hashes
+}
+
+func TestErasure_coversRowsThatArriveLate(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	l.leaveTraces()
+	before := l.now
+	l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+	l.now += 1_000_000
+	l.logRefusal("marker4@acme.example", before)
+	l.logFailures(
+		directory.SyncRow{At: before, Resource: "User", Name: "marker4@acme.example", Document: `{"title":"marker"}`},
+		directory.SyncRow{Resource: "User", ID: "ann", Document: `{"title":"marker"}`},
+		directory.SyncRow{Resource: "User", ID: "marker-scim", Document: `{"title":"marker"}`},
+		directory.SyncRow{Resource: "Group", ID: "group", Document: `{"members":[{"display":"Marker Four","value":"ann"}]}`},
+	)
+	if found := l.markers(); len(found) > 0 {
+		t.Errorf("the snapshot has %q", found)
+	}
+	l.logFailures(directory.SyncRow{Resource: "User", Name: "marker4@acme.example"})
+	if l.syncLog()[0].Name != "marker4@acme.example" {
+		t.Error("a later request for a new person at that address is not logged")
+	}
+}
+
+func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
+	const address = "shared@acme.example"
+	for _, deleted := range []bool{false, true} {
+		l := newLedgerAt(t, command.TenthLevel)
+		l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker")}, "")
+		l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"marker"}`})
+		l.sync(&command.DeleteUser{ID: "ann"}, "")
+		l.sync(&command.CreateUser{ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed")}, "")
+		l.do("acme", &command.MoveUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
+		if deleted {
+			l.do("acme", &command.DeleteUser{ID: "zed"})
+		} else {
+			l.logRefusal(address, l.now)
+			l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"Zed's"}`})
+		}
+		since := l.now
+		ofZed := func() (all []any) {
+			o := l.organization("acme")
+			for row := range o.SyncLog() {
+				if row.At == since {
+					all = append(all, row)
+				}
+			}
+			for row := range o.Audit() {
+				if row.Subject == "zed" {
+					all = append(all, row)
+				}
+			}
+			if !deleted {
+				all = append(all, slices.Collect(o.Refusals()), slices.Collect(l.fsm.View().Messages()))
+			}
+			return all
+		}
+		want := ofZed()
+		l.sync(&command.EraseUser{ID: "ann"}, "")
+		if got := ofZed(); !reflect.DeepEqual(got, want) || len(want) < 3 {
+			t.Errorf("deleted %t: the rows of the next holder are %+v, want %+v", deleted, got, want)
+		}
+		if found := l.markers(); len(found) > 0 {
+			t.Errorf("deleted %t: the snapshot has %q", deleted, found)
+		}
+	}
+}
+
+func TestErasure_ofAnInvitation(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	invite := func(id directory.ResourceID, address string) {
+		l.do("acme", &command.CreateUser{
+			ID: id, Source: directory.SourceInvited, UserFields: personFields(address, "", address), Invitation: command.Invitation{Expires: l.now + oneDay},
+		})
+		l.logRefusal(address, l.now)
+	}
+	invite("expires", "marker@acme.example")
+	invite("yields", "bob@acme.example")
+	l.sync(&command.CreateUser{ID: "bob", Source: directory.SourceSCIM, UserFields: personFields("bob@acme.example", "", "Bob")}, "")
+	l.now += oneDay
+	l.do("", &command.AckMessages{})
+	if found := l.markers(); len(found) > 0 {
+		t.Errorf("the snapshot has %q", found)
+	}
+	if refusals := slices.Collect(l.organization("acme").Refusals()); len(refusals) != 1 {
+		t.Errorf("the refusals are %+v, want that of the person whom the identity provider took over", refusals)
+	}
+	if l.fsm.View().ErasedIdentity("acme", "", "", "marker@acme.example", "bob@acme.example") {
+		t.Error("somebody whose invitation ended cannot be imported")
+	}
+}
+
+func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
+	l := newLedgerAt(t, command.NinthLevel)
+	l.do("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker")})
+	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
+	for _, address := range []string{"Marker2@acme.example", "marker3@acme.example"} {
+		l.sync(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
+		l.logRefusal(directory.Fold(address), l.now)
+	}
+	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+	if found := l.markers(); len(found) > 0 {
+		t.Errorf("the snapshot has %q", found)
+	}
+}
+
+func TestErasure_isCompletedByTheUpgrade(t *testing.T) {
+	for name, upgrade := range map[string]func(*ledger) *ledger{
+		"in place": func(l *ledger) *ledger {
+			l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+			return l
+		},
+		"by a move": func(l *ledger) *ledger {
+			var archive bytes.Buffer
+			if err := l.fsm.View().Archive(&archive, l.organization("acme"), state.Whole); err != nil {
+				l.Fatal(err)
+			}
+			to, part := newLedger(l.TB), directory.PartIDOf(archive.Bytes())
+			to.now = l.now
+			to.do("", &command.RaiseLevel{Level: command.TenthLevel})
+			to.do("acme", &command.StagePart{ID: part, Content: archive.String()})
+			to.do("acme", &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{part}})
+			return to
+		},
+	} {
+		l := newLedgerAt(t, command.NinthLevel)
+		l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
+		l.logRefusal("marker1@acme.example", l.now)
+		l.sync(&command.ReplaceUser{ID: "ann", UserFields: personFields("marker2@acme.example", "marker", "Marker")}, "")
+		l.logFailures(directory.SyncRow{Resource: "User", Name: "marker2@acme.example", Document: `{"title":"marker"}`})
+		l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+		if len(l.markers()) == 0 {
+			t.Fatal("the rules of level 9 have changed")
+		}
+		l = upgrade(l)
+		if found := l.markers(); len(found) > 0 {
+			t.Errorf("%s: the snapshot has %q", name, found)
+		}
+		if view := l.fsm.View(); !view.ErasedIdentity("acme", "", "", "marker2@acme.example") || !view.Erased("acme", "ann") || view.Erased("other", "ann") {
+			t.Errorf("%s: the erasure is not remembered for exactly this organization", name)
+		}
+	}
+}
+
+// Before level 10, the id of a person who was erased in a test copy counted for the original, too.
+func TestErasure_inAnEarlierTestCopyDoesNotCount(t *testing.T) {
+	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
+		l := newLedgerAt(t, command.NinthLevel)
+		var archive bytes.Buffer
+		if err := l.fsm.View().Archive(&archive, l.organization("acme"), state.Whole); err != nil {
+			t.Fatal(err)
+		}
+		l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
+		l.do("acme", &command.DeleteOrganization{})
+		l.do("", &command.RaiseLevel{Level: level})
+		part := directory.PartIDOf(archive.Bytes())
+		l.do("acme", &command.StagePart{ID: part, Content: archive.String()})
+		l.do("acme", &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{part}})
+		l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+		if l.fsm.View().Erased("acme", userID(0)) {
+			t.Errorf("arrived at level %d: the real person counts as erased", level)
+		}
+	}
+}
+
+// The index of the sync log follows rows that lose their texts or age out.
+func TestErasure_afterTheSyncLogHasTurnedOver(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	for round := range 3 {
+		for i := range 40 {
+			l.logFailures(directory.SyncRow{Resource: "User", ID: userID(0), Document: fmt.Sprintf(`{"title":"%d %7000d"}`, round, i)})
+		}
+		l.sync(&command.CreateUser{ID: userID(5 + round), Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "")}, "")
+		l.sync(&command.DeleteUser{ID: userID(5 + round), Erase: true}, "")
+		if found := l.markers(); len(found) > 0 {
+			t.Errorf("round %d: the snapshot has %q", round, found)
+		}
+		l.now += 20 * oneDay
+	}
+}
+
+func TestFormerNames_bounded(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	for i := range directory.MaxFormerNames + 2 {
+		next := fields(0, true)
+		next.Emails = []string{fmt.Sprintf("former-%d@acme.example", i)}
+		c := l.command("acme", &command.ReplaceUser{ID: userID(0), UserFields: next})
+		c.Actor = "token:1"
+		l.send(c)
+	}
+	l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
+	if view := l.fsm.View(); view.ErasedIdentity("acme", "", "", "former-0@acme.example") || !view.ErasedIdentity("acme", "", "", "former-1@acme.example") {
+		t.Error("not exactly the oldest name was dropped")
+	}
+}
+
+func TestRetry_ofARefusalOmitsItsValues(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	c := l.command("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: fields(0, true)})
+	first, again := l.send(c)[0], l.send(c)[0]
+	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` || again.Error.Detail != `userName "…" is taken by user user-0` ||
+		again.Seq != first.Seq || again.Error.Kind != first.Error.Kind || again.Error.Field != first.Error.Field {
+		t.Errorf("first %+v, again %+v", first.Error, again.Error)
+	}
+}

@@ -1,0 +1,139 @@
+package state
+
+import (
+	"crypto/sha256"
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/record"
+	"domicile/fsm/tree"
+	"domicile/fsm/wire"
+)
+
+// erased moves with an organization and outlives its deletion, because a backup may bring the organization back. Records from before level 10
+// name no organization, and count for all.
+var erased = declare(table[*directory.ErasedUser]{
+	frame: frameErased, fields: record.Erased,
+	order: func(a, b *directory.ErasedUser) bool {
+		if a.Organization != b.Organization {
+			return a.Organization < b.Organization
+		}
+		return a.User < b.User || a.User == b.User && a.Hash < b.Hash
+	},
+	end:          func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedLife },
+	organization: func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
+	outlives:     true,
+	impersonal:   "It has ids and hashes.",
+})
+
+// The kinds of identifiers that are remembered as hashes. These strings go into the hashes.
+const (
+	erasedName      = "name"
+	erasedReference = "reference id"
+	erasedSCIMID    = "SCIM id"
+)
+
+// erasedKey returns the key of the record that stands for an identifier.
+func erasedKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
+	if kind == erasedName {
+		value = directory.SearchKey(value)
+	}
+	sum := sha256.Sum256([]byte(string(org) + "\x00" + kind + "\x00" + value))
+	return &directory.ErasedUser{Organization: org, Hash: string(sum[:16])}
+}
+
+func (e *erasure) recordID() {
+	if e.state.level < wire.SeventhLevel {
+		return
+	}
+	row := &directory.ErasedUser{User: directory.ResourceID(strings.Clone(string(e.user.ID))), At: e.state.at}
+	if e.complete() {
+		row.Organization = e.organization.record.ID
+	}
+	erased.Put(e.state, row)
+}
+
+// recordIdentifiers remembers hashes of the values by which an import finds a person. It leaves out those that somebody else has.
+func (e *erasure) recordIdentifiers() {
+	if !e.complete() {
+		return
+	}
+	o := e.organization
+	put := func(kind, value string) {
+		if value != "" {
+			row := erasedKey(o.record.ID, kind, value)
+			row.At = e.state.at
+			erased.Put(e.state, row)
+		}
+	}
+	put(erasedReference, o.ReferenceID(directory.OfUser, string(e.user.ID)))
+	if imported, ok := o.Imported(e.user.ID); ok {
+		put(erasedSCIMID, imported.SCIMID)
+	}
+	for _, name := range e.names {
+		if name.login && name.before == unshared {
+			put(erasedName, name.text)
+		}
+	}
+}
+
+// Erased reports whether a user of an organization was erased.
+func (t *tables) Erased(org directory.OrganizationID, id directory.ResourceID) bool {
+	_, here := erased.get(t, &directory.ErasedUser{Organization: org, User: id})
+	_, somewhere := erased.get(t, &directory.ErasedUser{User: id})
+	return here || somewhere
+}
+
+// ErasedIdentity reports whether somebody who was erased from an organization had the reference id, the SCIM id, or one of the folded user names
+// and addresses. Empty values match nobody.
+func (t *tables) ErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
+	return t.erasedSince(org, erasedReference, referenceID, 0) || t.erasedSince(org, erasedSCIMID, scimID, 0) ||
+		slices.ContainsFunc(names, func(name string) bool { return t.erasedSince(org, erasedName, name, 0) })
+}
+
+// NameErasedSince reports whether a folded user name or address was that of somebody who was erased at or after a time, and is nobody's now.
+// Nodes write failures and refusals in batches, so a row may reach the ledger after the erasure that should have removed it.
+func (t *tables) NameErasedSince(o *Organization, name string, since directory.Time) bool {
+	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == unshared
+}
+
+func (t *tables) erasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {
+	if value == "" || erased.Count(t) == 0 {
+		return false
+	}
+	row, ok := erased.get(t, erasedKey(org, kind, value))
+	return ok && row.At >= since
+}
+
+// hasErasures reports whether somebody was erased from an organization at level 10 or later.
+func (t *tables) hasErasures(org directory.OrganizationID) bool {
+	if erased.Count(t) == 0 {
+		return false
+	}
+	first, ok := erased.in(&t.records).rows.First(&directory.ErasedUser{Organization: org})
+	return ok && first.Organization == org
+}
+
+func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.ErasedUser] {
+	rows := erased.from(t, &directory.ErasedUser{Organization: org})
+	return tree.While(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
+}
+
+// DropErasures forgets who was erased from an organization. It is for one that leaves, or that arrives from another cluster with its own
+// list. A test copy has the ids of its original, and erasures in one must not count for the other.
+func (s *State) DropErasures(org directory.OrganizationID) {
+	if s.hasErasures(org) {
+		erased.deleteAll(s, s.erasuresOf(org))
+	}
+}
+
+// DropErasuresOfPresent removes records from before level 10 that name a user whom an organization has. They stem from a test copy.
+func (s *State) DropErasuresOfPresent(o *Organization) {
+	for _, row := range slices.Collect(s.erasuresOf("")) {
+		if o.Taken(row.User) {
+			erased.Delete(s, row)
+		}
+	}
+}

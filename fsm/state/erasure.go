@@ -1,0 +1,166 @@
+package state
+
+import (
+	"math"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+// erasure is the erasure of one person, as the parts of a snapshot see it. Each part declares how it forgets the person, or why it has nothing
+// to forget.
+type erasure struct {
+	state        *State
+	organization *Organization
+	user         *directory.User
+	names        []personName // by which records without the user's id may identify the person
+}
+
+// personName is a value that identifies a person, or did.
+type personName struct {
+	text   string
+	login  bool           // It is a user name or an address.
+	before directory.Time // Records from this time on may mean somebody else, who has the same value.
+}
+
+// unshared is personName.before for a value that nobody else has.
+const unshared = directory.Time(math.MaxInt64)
+
+// impersonal declares that a part of a snapshot has nothing to forget. The argument documents why.
+func impersonal(string) func(*erasure) { return func(*erasure) {} }
+
+var allParts = slices.Concat(regionParts, organizationParts, lastParts)
+
+// Forget erases a user who has been deleted, and remembers how an import would identify them.
+func (s *State) Forget(o *Organization, user *directory.User) {
+	e := s.newErasure(o, user, nil)
+	e.recordIdentifiers()
+	e.run()
+}
+
+func (e *erasure) run() {
+	e.recordID()
+	for _, p := range allParts {
+		p.erase(e)
+	}
+}
+
+// newErasure collects the names of a user. heir, if not nil, is the same person under a new id, and is not in the organization yet.
+func (s *State) newErasure(o *Organization, user, heir *directory.User) *erasure {
+	e := &erasure{state: s, organization: o, user: user}
+	if s.level < wire.SixthLevel {
+		return e
+	}
+	for _, name := range append(slices.Clone(user.Emails), user.UserName, user.UserNameKey) {
+		e.addName(name, true, heir)
+	}
+	if !e.complete() {
+		return e
+	}
+	for former := range o.formerNamesOf(user.ID) {
+		e.addName(former.Name, !former.External, heir)
+	}
+	// Former names are recorded from level 10 on. Earlier ones are known only to the logs.
+	for _, name := range slices.Concat(o.audit.namesOf(user.ID), o.sync.namesOf(user.ID)) {
+		e.addName(name, true, heir)
+		e.addName(directory.LowerASCII(name), true, heir)
+	}
+	e.addName(user.ExternalID, false, heir)
+	e.addName(user.DisplayName, false, heir)
+	return e
+}
+
+// complete reports whether the rules of level 10 apply. Earlier levels erase less, and must keep doing so.
+func (e *erasure) complete() bool { return e.state.level >= wire.TenthLevel }
+
+func (e *erasure) addName(text string, login bool, heir *directory.User) {
+	if text == "" || slices.ContainsFunc(e.names, func(n personName) bool { return n.text == text }) {
+		return
+	}
+	o, name := e.organization, personName{text: text, login: login}
+	if !e.complete() {
+		if o.addressTakenSince(text) == unshared {
+			name.before = unshared
+			e.names = append(e.names, name)
+		}
+		return
+	}
+	key := directory.LowerASCII(text)
+	wasRoot := slices.ContainsFunc(o.record.RootMoves, func(m directory.RootMove) bool { return m.From == key })
+	if text == directory.Erased || wasRoot || heir != nil && o.hasName(heir, text) {
+		return
+	}
+	name.before = o.addressTakenSince(key)
+	for other := range o.UsersByExternalID(text) {
+		name.before = min(name.before, other.Created)
+		break // The first one is the oldest.
+	}
+	e.names = append(e.names, name)
+}
+
+// addressTakenSince returns the earliest time at which a present holder of a folded address or user name can have had it, or unshared.
+func (o *Organization) addressTakenSince(address string) directory.Time {
+	if o.record.AccountKind(address) != directory.AccountNone {
+		return 0
+	}
+	since := unshared
+	if holder, taken := o.UserByName(address); taken {
+		since = holder.Created
+	}
+	for holder := range o.UsersByEmail(address) {
+		return min(since, holder.Created) // The first one is the oldest.
+	}
+	return since
+}
+
+// covers reports whether a name means the erased person in a record from a certain time. about is the record's user, and may be empty. A record
+// about another user keeps what is, or was, that user's too.
+func (e *erasure) covers(name personName, at directory.Time, about directory.ResourceID) bool {
+	if other, ok := e.otherUser(about); ok {
+		return name.before == unshared && !e.organization.hasName(other, name.text)
+	}
+	return at < name.before
+}
+
+// otherUser finds a user, or a deleted one, who is not being erased.
+func (e *erasure) otherUser(id directory.ResourceID) (*directory.User, bool) {
+	if id == "" || id == e.user.ID || !e.complete() {
+		return nil, false
+	}
+	if deleted, ok := e.organization.DeletedUser(id); ok {
+		return deleted.User, true
+	}
+	return e.organization.User(id)
+}
+
+// hasName reports whether a text is one of the present or former names of a user.
+func (o *Organization) hasName(user *directory.User, text string) bool {
+	names := append([]string{user.UserName, user.UserNameKey, user.ExternalID, user.DisplayName}, user.Emails...)
+	for former := range o.formerNamesOf(user.ID) {
+		names = append(names, former.Name)
+	}
+	key := directory.SearchKey(text)
+	return slices.ContainsFunc(names, func(name string) bool { return directory.SearchKey(name) == key })
+}
+
+// CompleteErasures removes what erasures before level 10 left in the logs of an organization, as far as the logs still tell whose it is.
+func (s *State) CompleteErasures(o *Organization) {
+	ids := o.sync.usersWhere(func(id directory.ResourceID) bool { return !o.Taken(id) })
+	for row := range o.audit.rows.All() {
+		if id := directory.ResourceID(row.Subject); (row.Event == "user.erased" || row.Event == "user.deleted") && !o.Taken(id) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		e := s.newErasure(o, &directory.User{ID: id}, nil)
+		erased.Delete(s, &directory.ErasedUser{User: id})
+		e.recordID()
+		e.recordIdentifiers()
+		forgetSyncRows(e)
+		forgetAuditRows(e)
+		signIns.erase(e)
+		messages.erase(e)
+	}
+}

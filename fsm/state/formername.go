@@ -1,0 +1,69 @@
+package state
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/record"
+	"domicile/fsm/tree"
+	"domicile/fsm/wire"
+)
+
+var formerNames = declare(table[*directory.FormerName]{
+	frame: frameFormerName, fields: record.FormerName,
+	order:   func(a, b *directory.FormerName) bool { return a.User < b.User || a.User == b.User && a.Name < b.Name },
+	version: func(n *directory.FormerName) uint64 { return n.Seq },
+	forget: func(t *table[*directory.FormerName], e *erasure) {
+		t.deleteAll(e.organization, formerNamesIn(t, e.organization, e.user.ID))
+	},
+})
+
+func formerNamesIn(t *table[*directory.FormerName], o *Organization, user directory.ResourceID) iter.Seq[*directory.FormerName] {
+	return tree.While(t.from(o, &directory.FormerName{User: user}), func(n *directory.FormerName) bool { return n.User == user })
+}
+
+func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*directory.FormerName] {
+	return formerNamesIn(formerNames, o, user)
+}
+
+// NoteFormerNames records the user name, addresses and external id that a user has lost since old was replaced.
+func (s *State) NoteFormerNames(o *Organization, old *directory.User) {
+	if s.level < wire.TenthLevel {
+		return
+	}
+	user, ok := o.User(old.ID)
+	if !ok {
+		return
+	}
+	if old.ExternalID != "" && old.ExternalID != user.ExternalID {
+		s.putFormerName(o, old.ID, old.ExternalID, true)
+	}
+	note := func(name string) {
+		if name != user.UserNameKey && !slices.Contains(user.Emails, name) {
+			s.putFormerName(o, old.ID, name, false)
+		}
+	}
+	note(old.UserNameKey)
+	for _, address := range old.Emails {
+		note(address)
+	}
+}
+
+func (s *State) putFormerName(o *Organization, user directory.ResourceID, name string, external bool) {
+	// The copies keep the record from holding on to the user's old document.
+	formerNames.Put(o, &directory.FormerName{
+		User: directory.ResourceID(strings.Clone(string(user))), Name: strings.Clone(name), External: external, Seq: s.seq,
+	})
+	if all := slices.Collect(o.formerNamesOf(user)); len(all) > directory.MaxFormerNames {
+		formerNames.Delete(o, slices.MinFunc(all, func(a, b *directory.FormerName) int { return cmp.Compare(a.Seq, b.Seq) }))
+	}
+}
+
+func (c *checker) formerNames(o *Organization) {
+	for former := range formerNames.all(o) {
+		c.holds(o.Taken(former.User), "user %s has a former name and does not exist", former.User)
+	}
+}

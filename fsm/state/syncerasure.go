@@ -1,0 +1,201 @@
+package state
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/tree"
+)
+
+// syncIndex finds the rows of a sync log by the values that they mention. Only erasures need it, so they bring it up to date: a write does not
+// pay for it, and it takes no memory in an organization without erasures. It is not in snapshots, and no result depends on how far it reaches.
+type syncIndex struct {
+	mentions tree.Of[syncMention]
+	seq      uint64 // The rows before this position are in the index.
+	ordinal  uint32
+}
+
+type syncMention struct {
+	key string
+	row *syncRow
+}
+
+func newSyncIndex() syncIndex {
+	return syncIndex{mentions: tree.New(func(a, b syncMention) bool {
+		return a.key < b.key || a.key == b.key && lessSyncRow(a.row, b.row)
+	})}
+}
+
+func (x *syncIndex) has(seq uint64, ordinal uint32) bool {
+	return seq < x.seq || seq == x.seq && ordinal < x.ordinal
+}
+
+// link adds a row to the index, if the index reaches that far.
+func (l *syncLog) link(row *syncRow) {
+	if l.index.has(row.seq, row.ordinal) {
+		for _, key := range l.show(row).Mentions() {
+			l.index.mentions.Set(syncMention{key, row})
+		}
+	}
+}
+
+// unlink reverses link. The row must still have the texts that it was linked with.
+func (l *syncLog) unlink(row *syncRow) {
+	if l.index.has(row.seq, row.ordinal) {
+		for _, key := range l.show(row).Mentions() {
+			l.index.mentions.Delete(syncMention{key, row})
+		}
+	}
+}
+
+// mentioning returns the rows that mention a value, oldest first.
+func (l *syncLog) mentioning(value string) (rows []*syncRow) {
+	x := &l.index
+	var added []syncMention
+	for row := range l.rows.From(&syncRow{seq: x.seq, ordinal: x.ordinal}) {
+		for _, key := range l.show(row).Mentions() {
+			added = append(added, syncMention{key, row})
+		}
+		x.seq, x.ordinal = row.seq, row.ordinal+1
+	}
+	if len(added) > 0 {
+		x.mentions.Fill(added, func(m syncMention) uint64 { return tree.Rank(m.key) })
+	}
+	key := directory.SearchKey(value)
+	for m := range x.mentions.From(syncMention{key, new(syncRow)}) {
+		if m.key != key {
+			break
+		}
+		rows = append(rows, m.row)
+	}
+	return rows
+}
+
+// changedUser returns the user that the row changed, or "" if it changed none.
+func (r *syncRow) changedUser() directory.ResourceID {
+	if r.common.Outcome() != directory.SyncChanged || r.common.Resource != "User" {
+		return ""
+	}
+	return directory.ResourceID(r.texts[:r.id])
+}
+
+// namesOf returns the user names under which the log has changes of a user.
+func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
+	for _, row := range l.mentioning(string(user)) {
+		if row.changedUser() == user {
+			names = append(names, row.texts[row.id:][:row.name])
+		}
+	}
+	return slices.Compact(names)
+}
+
+// usersWhere returns the users of whom the log has changes and for whom wanted is true, with repetitions.
+func (l *syncLog) usersWhere(wanted func(directory.ResourceID) bool) (users []directory.ResourceID) {
+	for row := range l.rows.All() {
+		if id := row.changedUser(); id != "" && wanted(id) {
+			users = append(users, id)
+		}
+	}
+	return users
+}
+
+// forgetSyncRows anonymizes the rows about a person, and drops the contents of other rows that mention them. It needs the
+// person's SCIM id, so the sync log comes before Imports among the parts.
+func forgetSyncRows(e *erasure) {
+	if !e.complete() {
+		return
+	}
+	l, id := &e.organization.sync, string(e.user.ID)
+	ids := []personName{{text: id, before: unshared}, {text: e.organization.SCIMID(e.user.ID), before: unshared}}
+	for _, name := range slices.Concat(slices.Compact(ids), e.names) {
+		for _, stored := range l.mentioning(name.text) {
+			row := l.show(stored)
+			switch about := e.syncUser(row); {
+			case about == e.user.ID:
+				row.ID = about
+				row.Anonymize()
+			case !e.covers(name, row.At, about):
+				continue
+			case about != "" || row.Resource == "Group":
+				row.DropContents()
+			default: // The request never came as far as a user, such as a failed POST or a search.
+				row.Anonymize()
+				if directory.SearchKey(string(row.ID)) == directory.SearchKey(name.text) && name.text != id {
+					row.ID = directory.Erased
+				}
+			}
+			l.drop(stored)
+			l.put(row)
+		}
+	}
+}
+
+// syncUser returns the user that a row is about: the erased one, another one, or "" if it is not known.
+func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
+	if row.Resource != "User" {
+		return ""
+	}
+	id := row.ID
+	if own, ok := e.organization.BySCIMID(false, string(id)); ok {
+		id = own
+	}
+	if _, ok := e.otherUser(id); ok || id == e.user.ID {
+		return id
+	}
+	if holder, ok := e.organization.UserByName(directory.LowerASCII(row.Name)); ok && holder.Created <= row.At {
+		return holder.ID
+	}
+	return ""
+}
+
+// RedactErased removes from a new row of the sync log what it says about erased people. That concerns the row of the erasure itself, requests
+// that still use an erased id, and failures that reach the ledger late.
+func (s *State) RedactErased(o *Organization, row *directory.SyncRow) {
+	org := o.record.ID
+	if !s.hasErasures(org) {
+		return
+	}
+	isErased := func(id directory.ResourceID) bool { return !o.Taken(id) && s.Erased(org, id) }
+	if row.Resource == "User" {
+		switch {
+		case isErased(row.ID):
+			row.Anonymize()
+			return
+		case row.Changed:
+			return
+		case !o.Taken(row.ID) && s.erasedSince(org, erasedSCIMID, string(row.ID), 0):
+			row.Anonymize()
+			row.ID = directory.Erased
+			return
+		}
+	}
+	for _, key := range row.Mentions() {
+		switch {
+		case isErased(directory.ResourceID(key)):
+			row.DropContents()
+		case row.Changed || !s.NameErasedSince(o, key, row.At):
+		case row.Resource == "Group":
+			row.DropContents()
+		default:
+			row.Anonymize()
+			if directory.SearchKey(string(row.ID)) == key {
+				row.ID = directory.Erased
+			}
+		}
+	}
+}
+
+func (c *checker) syncIndex(l *syncLog) {
+	mentions := 0
+	for row := range l.rows.All() {
+		if !l.index.has(row.seq, row.ordinal) {
+			break
+		}
+		for _, key := range l.show(row).Mentions() {
+			found, ok := l.index.mentions.Get(syncMention{key, row})
+			c.holds(ok && found.row == row, "sync log row %d is not found by a value that it mentions", row.seq)
+			mentions++
+		}
+	}
+	c.equal("sync log by mention", l.index.mentions.Len(), mentions)
+}

@@ -1,0 +1,44 @@
+package httpapi_test
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/internal/api"
+)
+
+func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
+	o := newOffice(t)
+	e := o.estate("acme")
+	urn := e.names["urn"]
+	wantList := func(want ...string) {
+		t.Helper()
+		if got := answerOf[api.Organization](o, ask{method: "GET", path: e.path}).Withheld; !slices.Equal(got, want) {
+			t.Fatalf("%q are withheld, want %q", got, want)
+		}
+	}
+	o.must(http.StatusOK, ask{method: "PATCH", path: e.path, body: `{"withheld_attributes":["custom"]}`})
+	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
+	e.send("/attributes", url.Values{"do": {"release"}, "name": {urn + ":x"}})
+	wantList("custom", "title")
+	if page := e.open("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") || strings.Contains(page, `value="`+urn+`:x"`) {
+		t.Errorf("the page does not show that all custom attributes are withheld:\n%s", page)
+	}
+
+	o.must(http.StatusOK, ask{method: "PUT", path: e.path + "/schemas/" + urn, body: `{"resource":"User","id":"` + urn +
+		`","name":"X","attributes":[{"name":"x","type":"string"},{"name":"salary","type":"string"}]}`})
+	user := e.scim("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+`":{"salary":"1"}}`)
+	read := ask{method: "GET", path: e.path + "/users/" + user["id"].(string), token: o.keyWith(`"rights":["people:read"],"attributes":["custom"]`)}
+	if got := answerOf[api.User](o, read).Attributes; len(got) != 0 {
+		t.Errorf("a key reads %s", got)
+	}
+
+	e.send("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
+	wantList("title")
+	if got := answerOf[api.User](o, read).Attributes; len(got) != 1 {
+		t.Errorf("a key reads %s, want the salary", got)
+	}
+}
