@@ -17,8 +17,6 @@ import (
 // marker is in every value of the person whom these tests erase.
 var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
 
-const oneDay = directory.Time(24 * 3600 * 1_000_000)
-
 func newLedgerAt(t *testing.T, level uint64) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: level})
@@ -206,8 +204,10 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 		l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker")}, "")
 		l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"marker"}`})
 		l.sync(&command.DeleteUser{ID: "ann"}, "")
-		l.sync(&command.CreateUser{ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed")}, "")
-		l.do("acme", &command.MoveUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
+		l.sync(&command.CreateUser{
+			ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed"), Invitation: command.Invitation{Confirmed: true},
+		}, "")
+		l.do("acme", &command.ReplaceUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
 		if deleted {
 			l.do("acme", &command.DeleteUser{ID: "zed"})
 		} else {

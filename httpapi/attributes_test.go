@@ -71,8 +71,13 @@ func TestAttributes_goToThoseWhoListThem(t *testing.T) {
 	if e.lastAbout(ada, listing).ID != before {
 		t.Error("an attribute that nobody has or gets was withheld, and everybody is told again")
 	}
+	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"given_name"}})
+	if e.lastAbout(ada, listing).ID == before {
+		t.Error("no event takes the name from a copy whose key was revoked")
+	}
+	before = e.lastAbout(ada, listing).ID
 	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
-	if gets(listing, `{"department":"Sums"}`); e.lastAbout(ada, listing).Type != "user.updated" {
+	if gets(listing, `{"department":"Sums"}`); e.lastAbout(ada, listing).Type != "user.updated" || e.lastAbout(ada, listing).ID == before {
 		t.Error("no event takes the title from those who keep a copy")
 	}
 	for who, a := range map[string]ask{"3": {session: e.owner}, "1": {}, "0": {token: plain}} {

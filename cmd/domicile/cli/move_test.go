@@ -23,14 +23,17 @@ import (
 
 // newOtherCluster is a shell of a second cluster, in the first or second region, with the role that newCustomer uses.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
+	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
 		p.Region = p.Regions[region]
 		p.Identity.Region, p.Identity.Cluster = p.Region.ID, "cluster-2"
-		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
+		ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
+		p.Ledger = ledger
 		for _, change := range changes {
 			change(p)
 		}
 	})
+	s.ledger = ledger
 	s.run("role", "create", "--id", "billing", "--name", "Billing")
 	return s
 }
