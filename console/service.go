@@ -47,6 +47,8 @@ type Deps struct {
 	Webhooks *http.Client // the way to the addresses that events are sent to; nil: Egress
 	Dev      bool         // they may be http
 	Now      func() time.Time
+	// LocksOut reports whether a user can sign in before a change, and cannot after it.
+	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
 	// Used is told when a key was used, and from where; it must not block. nil: lists do not know.
 	Used func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
 }
@@ -68,7 +70,7 @@ type Service struct {
 // New returns a console.
 func New(deps Deps) (*Service, error) {
 	switch {
-	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.Refuses == nil:
+	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.Refuses == nil, deps.LocksOut == nil:
 		return nil, errors.New("console: a dependency is missing")
 	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
 		return nil, errors.New("console: the identity names no region and cluster")

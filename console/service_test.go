@@ -18,6 +18,7 @@ import (
 	"domicile/internal/egress/dnstest"
 	"domicile/internal/egress/egresstest"
 	"domicile/internal/seal"
+	"domicile/oidc"
 )
 
 const (
@@ -67,7 +68,7 @@ func deps(t testing.TB, h *harness) console.Deps {
 		Proposer: h.ledger, Viewer: h.ledger, Operator: h.crew, Keyring: h.keyring, Identity: consoletest.Identity,
 		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
 		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, Last: egresstest.Loopback(t)}),
-		NewID:  seal.NewID, Now: h.ledger.Now, Try: fsm.DryRun,
+		NewID:  seal.NewID, Now: h.ledger.Now, Try: fsm.DryRun, LocksOut: oidc.LocksOut,
 		Refuses: func(_ context.Context, c *directory.Connection) (newest, all bool) { return h.refuses(c) },
 	}
 }

@@ -111,9 +111,7 @@ func (s *Service) previewSignIn(ctx context.Context, at api.At, in api.SignInTri
 	if err != nil {
 		return api.SignInPreview{}, err
 	}
-	before, _ := view.Organization(directory.OrganizationID(at.Organization))
-	after, _ := t.view.Organization(directory.OrganizationID(at.Organization))
-	return compareSignIn(before, after, directory.Time(s.deps.Now().UnixMicro())), nil
+	return s.compareSignIn(view, t.view, directory.OrganizationID(at.Organization)), nil
 }
 
 func oneChange() error {
@@ -128,10 +126,13 @@ func (s *Service) changeOrganization(ctx context.Context, at api.At, document st
 	return s.updateOrganization(ctx, at, patch)
 }
 
-func compareSignIn(before, after *state.Organization, now directory.Time) api.SignInPreview {
+func (s *Service) compareSignIn(current, changed *state.View, id directory.OrganizationID) api.SignInPreview {
+	before, _ := current.Organization(id)
+	after, _ := changed.Organization(id)
+	now := directory.Time(s.deps.Now().UnixMicro())
 	shown := api.SignInPreview{Worked: lastThroughProvider(before).UTCOrNil()}
 	for user := range before.AllUsers() {
-		person := api.LockedPerson{ID: string(user.ID), UserName: user.UserName, Locked: canSignIn(before, user, now) && !canSignIn(after, user, now)}
+		person := api.LockedPerson{ID: string(user.ID), UserName: user.UserName, Locked: s.deps.LocksOut(current, changed, id, user, now)}
 		for session := range before.SessionsOf(user.Number) {
 			if !hasSession(after, session) {
 				person.Sessions++
@@ -158,25 +159,6 @@ func hasSession(o *state.Organization, session *directory.Session) bool {
 		}
 	}
 	return false
-}
-
-// canSignIn reports whether there is a way in for somebody: codes and passkeys for the root user and, where the provider is not required, for
-// invited people; else an enabled connection that knows the person, or would at the first sign-in.
-func canSignIn(o *state.Organization, user *directory.User, now directory.Time) bool {
-	switch {
-	case !user.Active, o.ShutsOut(user, now):
-		return false
-	case user.Source == directory.SourceRoot, user.Source == directory.SourceInvited && !o.MustUseProvider(user.Email()):
-		return true
-	}
-	for link := range o.LinksOf(user.ID) {
-		if connection, ok := o.Connection(link.Connection); ok && connection.Enabled {
-			return true
-		}
-	}
-	domain := directory.EmailDomain(user.Email())
-	connection, ok := o.ConnectionFor(domain)
-	return ok && (user.ExternalID != "" || o.Authoritative(connection, domain))
 }
 
 // lastThroughProvider is when somebody last signed in through an enabled connection, as far as the log of sign-ins has it; 0: nobody.

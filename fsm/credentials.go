@@ -195,7 +195,7 @@ func credentialsOf(tx *applying, o *state.Organization, email, handle string) (d
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
 	}
 	kind, user := o.AccountKind(email)
-	if kind == directory.AccountNone || kind == directory.AccountInvited && tx.over(o, user) {
+	if kind == directory.AccountNone || kind == directory.AccountInvited && o.Lapsed(user, tx.now) {
 		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email", "this address is nothing to the organization")
 	}
 	if present, ok := o.Credentials(email); ok {

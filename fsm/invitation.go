@@ -124,12 +124,6 @@ func (tx *applying) invitedTo(o *state.Organization, p *command.Invitation) ([]*
 	return grants, roomForGrants(o, grants)
 }
 
-// over reports whether somebody's invitation has ended before they came: the sweep may be behind.
-func (tx *applying) over(o *state.Organization, user *directory.User) bool {
-	invitation, open := o.Invitation(user.ID)
-	return open && invitation.Expired(tx.now)
-}
-
 func sendInvitation(tx *applying, o *state.Organization, p *command.SendInvitation) (command.Result, *directory.Error) {
 	user, ok := o.User(p.ID)
 	if !ok {

@@ -32,6 +32,9 @@ func restoreUser(tx *applying, o *state.Organization, p *command.RestoreUser) (c
 		return command.Result{}, directory.Errorf(directory.KindConflict, "userName",
 			"userName %q is taken by user %s; rename that user first", deleted.User.UserName, holder.ID)
 	}
+	if refusal := tx.reserveRootAddress(o, nil, deleted.User); refusal != nil {
+		return command.Result{}, refusal
+	}
 	user := *deleted.User
 	user.Modified, user.Version = tx.now, tx.seq
 	state.DeletedUsers.Delete(o, deleted)

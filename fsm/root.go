@@ -24,7 +24,7 @@ func moveRoot(tx *applying, o *state.Organization, p *command.MoveRoot) (command
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
 	case !ok || len(held.Passkeys)+len(held.Recovery) == 0: // nobody could sign in any more
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials", "the root user has neither passkey nor recovery code")
-	case !o.FreeForRoot(p.To):
+	case !o.FreeForRoot(p.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(p.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email", "this address is somebody's in the organization")
 	case len(moves) >= directory.MaxRootMoves:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email", "the address was changed %d times within a week", len(moves))
@@ -41,6 +41,16 @@ func moveRoot(tx *applying, o *state.Organization, p *command.MoveRoot) (command
 	tx.message(directory.Message{Kind: directory.MessageRootMoved, Subject: old.RootEmail, Detail: p.To})
 	tx.tell("root.moved", p.To, p.From)
 	return tx.changed(old.Created), nil
+}
+
+// reserveRootAddress refuses to give the root user's address to another user, who could not sign in with it. old is nil for a new user.
+// Users who have the address already can still be changed, so that the identity provider can deactivate them.
+func (tx *applying) reserveRootAddress(o *state.Organization, old, next *directory.User) *directory.Error {
+	root := o.Record().RootEmail
+	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) || old != nil && old.HasAddress(root) {
+		return nil
+	}
+	return directory.Errorf(directory.KindConflict, "email", directory.RootAddressReserved)
 }
 
 // takeRootBack gives the root user the address before a change again. Who made that change may have added passkeys before it, and the

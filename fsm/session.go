@@ -20,7 +20,7 @@ func openSession(tx *applying, o *state.Organization, p *command.OpenSession) (c
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection", "the connection changed during the sign-in")
 	}
 	user, ok := o.User(p.User)
-	if !ok || !user.Active || user.Source == directory.SourceRoot || tx.over(o, user) {
+	if !ok || !user.Active || user.Source == directory.SourceRoot || o.Lapsed(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user may not sign in")
 	}
 	if o.ShutsOut(user, tx.now) {

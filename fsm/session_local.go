@@ -67,7 +67,7 @@ func accountKind(tx *applying, o *state.Organization, p *command.OpenLocalSessio
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
 	}
-	if kind == directory.AccountNone || user.ID != p.User || !user.Active || tx.over(o, user) {
+	if kind == directory.AccountNone || user.ID != p.User || !user.Active || o.Lapsed(user, tx.now) {
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this address may not sign in here")
 	}
 	if o.MustUseProvider(p.Email) {

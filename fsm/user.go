@@ -33,7 +33,11 @@ func createUser(tx *applying, o *state.Organization, p *command.CreateUser) (com
 		return command.Result{}, refusal
 	}
 	user := userRecord(tx, p.ID, &p.UserFields)
-	user.Source, user.Number, user.Created = p.Source, o.NextNumber(), tx.now
+	user.Source, user.Created = p.Source, tx.now
+	if refusal := tx.reserveRootAddress(o, nil, user); refusal != nil {
+		return command.Result{}, refusal
+	}
+	user.Number = o.NextNumber()
 	for _, old := range yielding {
 		tx.yield(o, old, user)
 	}
@@ -88,12 +92,16 @@ func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (c
 			return command.Result{}, refusal
 		}
 	}
+	next := userRecord(tx, p.ID, &p.UserFields)
+	next.Source = old.Source
+	if refusal := tx.reserveRootAddress(o, old, next); refusal != nil {
+		return command.Result{}, refusal
+	}
 	adopted := p.Adopt && old.Source != directory.SourceRoot && tx.convert(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
 	if adopted {
 		old, _ = o.User(p.ID)
 		tx.tell("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
 	}
-	next := userRecord(tx, p.ID, &p.UserFields)
 	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
 	if sameUser(old, next) && !adopted {
 		tx.subject = userSubject(old, p.Attributes)
@@ -124,6 +132,9 @@ func moveUser(tx *applying, o *state.Organization, p *command.MoveUser) (command
 	}
 	next := userRecord(tx, p.ID, &p.UserFields)
 	next.Source, next.Number, next.Created, next.Active = old.Source, old.Number, old.Created, true
+	if refusal := tx.reserveRootAddress(o, old, next); refusal != nil {
+		return command.Result{}, refusal
+	}
 	o.PutUser(old, next)
 	tx.forgetName(o, old)
 	tx.state.DeleteSessionsOf(o, old.Number, nil) // the address before may be a stranger's

@@ -143,9 +143,11 @@ func (a *server) leaveApp(c *gin.Context) error {
 	if !bye.Ask {
 		return a.part(c, bye)
 	}
-	_, _ = a.who(c) // whose brand the page has
+	if !bye.Elsewhere {
+		_, _ = a.who(c) // whose brand the page has
+	}
 	page := ui.LeaveApplication{
-		Frame: a.frame("Sign out"), Name: bye.Person, Application: bye.Application, Action: apps.PathLogout,
+		Frame: a.frame("Sign out"), Name: bye.Person, Application: bye.Application, Elsewhere: bye.Elsewhere, Action: apps.PathLogout,
 		Hidden: []ui.Field{{Name: fieldConfirm, Value: "yes"}},
 	}
 	place, err := a.placeOf(c, func(place *apps.Place) bool { return string(place.Application) == bye.Parameters.Get("client_id") })
@@ -167,11 +169,16 @@ func (a *server) confirmLeave(c *gin.Context) error {
 	if !a.sameOrigin(c.Request) {
 		return a.refuseForm(c)
 	}
-	bye, err := a.Apps.Logout(c.Request.Context(), a.sessionToken(c.Request), c.Request.PostForm)
-	if err != nil {
+	bye, err := a.Apps.ConfirmLogout(c.Request.Context(), a.sessionToken(c.Request), c.Request.PostForm)
+	switch {
+	case err != nil:
 		return a.refuseApp(c, err)
+	case !bye.Elsewhere:
+		return a.part(c, bye)
+	case bye.Location != "":
+		return leave(c, bye.Location)
 	}
-	return a.part(c, bye)
+	return a.showSignedOut(c, "Your session has ended.")
 }
 
 // onward returns where an application wants a browser that is back from its provider's logout; empty: nowhere.

@@ -190,3 +190,19 @@ func TestBrand_console(t *testing.T) {
 	}
 	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
 }
+
+// The stored logo is not checked again: one from an earlier release may not pass.
+func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	e := o.estate("acme")
+	const logo = `<svg xmlns="http://www.w3.org/2000/svg"><style>@import "fonts.css";</style></svg>`
+	patch := func(body string) ask { return ask{method: "PATCH", path: e.path + "/brand", body: body} }
+	o.refused(patch(`{"logo":"`+base64.StdEncoding.EncodeToString([]byte(logo))+`"}`), http.StatusBadRequest, "logo")
+	id := directory.OrganizationID(e.path[strings.LastIndexByte(e.path, '/')+1:])
+	o.ledger.Must(id, &command.PutBrand{BrandFields: directory.BrandFields{Logo: logo}})
+	o.must(http.StatusOK, patch(`{"color":"navy"}`))
+	if org, _ := o.ledger.FSM.View().Organization(id); org.Brand().Logo != logo || org.Brand().Color != "#000080" {
+		t.Errorf("the brand is %+v", org.Brand())
+	}
+}

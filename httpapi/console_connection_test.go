@@ -110,7 +110,7 @@ func TestField_console08_reasonThatDecided(t *testing.T) {
 		reason oidc.Reason
 		words  string
 	}{
-		"it@acme.example":  {oidc.ReasonNewcomerReserved, "Emergency addresses and the root account sign in with"},
+		"it@acme.example":  {oidc.ReasonNewcomerReserved, "the root user first changes it at /account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "not in a verified domain of this connection"},
 	} {
 		other := w.browser()

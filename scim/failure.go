@@ -49,6 +49,9 @@ func (r *request) failure(fault *Fault) directory.SyncRow {
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
 		row.Name, _ = get(o, nameOf(r.kind)).(string)
 	}
+	if user, ok := r.leftActive(); ok {
+		row.ID, row.Name, row.Detail = user.ID, user.UserName, directory.NotDeactivated+row.Detail
+	}
 	row.Document = t.redacted(body)
 	return row
 }

@@ -26,7 +26,8 @@ type request struct {
 	id    string
 	name  string
 	body  content
-	known *types // that the request saw last
+	known *types              // that the request saw last
+	seen  *state.Organization // likewise; nil: it took no view
 }
 
 // begin is how every operation begins.
@@ -93,6 +94,7 @@ func (r *request) look(ctx context.Context, f state.Freshness) (view, error) {
 	if !ok {
 		return view{}, unauthenticated("")
 	}
+	r.seen = o
 	t, err := r.workshop.types.get(o)
 	if err == nil {
 		r.known = t

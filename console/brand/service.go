@@ -49,7 +49,11 @@ func (s Service) update(ctx context.Context, at api.At, in api.Patch[api.BrandFi
 		if chosen.Logo, err = fileOf(chosen.Logo); err != nil {
 			return directory.BrandFields{}, err
 		}
-		return directory.BrandFields(chosen), check(ui.Choices(chosen))
+		changed := ui.Choices(chosen)
+		if changed.Logo == present.Logo { // It may have been stored under earlier rules, and must not block other changes.
+			changed.Logo = ""
+		}
+		return directory.BrandFields(chosen), check(changed)
 	})
 }
 

@@ -291,3 +291,38 @@ func TestAdvice_fits(t *testing.T) {
 		}
 	}
 }
+
+// A failed deactivation leads the email, once for each person, however often the identity provider retries and whatever else fails.
+func TestFailureMails_nameWhoIsStillActive(t *testing.T) {
+	w := newWorld(t)
+	defer w.serveMail()()
+	w.organization("acme", "rosa@acme.example")
+	for name, active := range map[string]bool{"leaver": true, "fixed": false} {
+		w.Must("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+			Active: active, UserName: name, UserNameKey: name, Attributes: "{}",
+		}})
+	}
+	retry := func(name string) {
+		w.fail("acme", directory.SyncRow{ID: directory.ResourceID(name), Name: name, Detail: directory.NotDeactivated + "unknown path"})
+	}
+	f := &failureMails{Deps: w.deps()}
+	retry("leaver")
+	retry("leaver")
+	retry("fixed")
+	w.fail("acme", make([]directory.SyncRow, 3*maxToldRows)...)
+	w.turn(f)
+	w.Advance(gathering)
+	w.turn(f)
+	for range 50 {
+		retry("leaver")
+		w.Advance(time.Minute)
+		w.turn(f)
+	}
+	letters := w.sink.Letters()
+	if len(letters) != 1 {
+		t.Fatalf("%d emails within an hour", len(letters))
+	}
+	if l := letters[0]; !strings.Contains(l.Subject, "deactivation failed") || strings.Count(l.Body, "leaver") != 1 || strings.Contains(l.Body, "fixed") {
+		t.Errorf("%s\n%s", l.Subject, l.Body)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -18,7 +19,7 @@ const maxToldRows = 10
 func (t teller) failureLetter(o *state.Organization) mail.Letter {
 	org, counts := o.Record(), o.SyncCounts()
 	untold := counts.Failures - counts.Notified
-	rows := newestFailures(o, untold)
+	rows, active := newestFailures(o, untold)
 	letter := mail.Letter{
 		ID: fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures), To: org.RootEmail, Language: t.Language, Name: o.NameAt(org.RootEmail),
 		Organization: org.ID, Subject: t.Text("Directory sync of %s: %d requests failed", org.Name, int(untold)),
@@ -29,29 +30,56 @@ func (t teller) failureLetter(o *state.Organization) mail.Letter {
 		After:  []string{t.Text("We send at most one mail per hour about this.")},
 		Why:    strings.Replace(t.Text(whyOwner), "{organization}", org.Name, 1),
 	}
+	if len(active) > 0 {
+		letter.Subject = t.Text("Directory sync of %s: a deactivation failed", org.Name)
+		letter.Text = slices.Insert(letter.Text, 0, t.stillActive(active)...)
+	}
 	if len(rows) > 0 && uint64(len(rows)) < untold {
 		letter.Text = append(letter.Text, t.Text("The latest %d:", len(rows)))
 	}
 	for _, row := range rows {
-		said := cmp.Or(row.Detail, t.Text("The request was refused"))
-		letter.Text = append(letter.Text,
-			t.Minute(instant(row.At))+" · "+t.asked(row)+": "+strings.TrimSuffix(said, ".")+". "+t.Text(adviceFor(row)))
+		letter.Text = append(letter.Text, t.failureLine(row))
 	}
 	return letter
 }
 
-// newestFailures returns the newest unreported failures, newest first.
-func newestFailures(o *state.Organization, untold uint64) []*directory.SyncRow {
-	var rows []*directory.SyncRow
+func (t teller) failureLine(row *directory.SyncRow) string {
+	said := cmp.Or(row.Detail, t.Text("The request was refused"))
+	return t.Minute(instant(row.At)) + " · " + t.asked(row) + ": " + strings.TrimSuffix(said, ".") + ". " + t.Text(adviceFor(row))
+}
+
+// stillActive returns the paragraphs about failed deactivations.
+func (t teller) stillActive(rows []*directory.SyncRow) []string {
+	text := []string{t.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:")}
+	for _, row := range rows[:min(len(rows), maxToldRows)] {
+		text = append(text, t.failureLine(row))
+	}
+	if len(rows) > maxToldRows {
+		text = append(text, t.Text("The sync log lists more people who were not deactivated."))
+	}
+	return text
+}
+
+// newestFailures returns the newest unreported failures, newest first. active has one failed deactivation for each user who is still
+// active, however many other failures came after it; it is cut off above maxToldRows.
+func newestFailures(o *state.Organization, untold uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
-		if uint64(len(rows)) == min(untold, maxToldRows) {
+		if untold == 0 || len(active) > maxToldRows {
 			break
 		}
-		if row.Failed() {
+		if !row.Failed() {
+			continue
+		}
+		untold--
+		if len(rows) < maxToldRows {
 			rows = append(rows, row)
 		}
+		listed := slices.ContainsFunc(active, func(other *directory.SyncRow) bool { return other.ID == row.ID })
+		if user, ok := o.User(row.ID); ok && user.Active && row.FailedDeactivation() && !listed {
+			active = append(active, row)
+		}
 	}
-	return rows
+	return rows, active
 }
 
 // asked describes a request.
@@ -100,6 +128,9 @@ var advices = [...]advice{
 const ourFault = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
 
 func adviceFor(row *directory.SyncRow) string {
+	if strings.Contains(row.Detail, directory.RootAddressReserved) {
+		return "Give the root account a shared address, then send the person again."
+	}
 	for _, a := range advices {
 		if a.status == row.Status && (a.scimType == "" || a.scimType == row.ScimType) {
 			return a.text

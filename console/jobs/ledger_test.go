@@ -151,6 +151,12 @@ func (w *world) put(org directory.OrganizationID, p *command.PutConnection) {
 // logouts ends n sessions that an application knows of, each of a user of its own, and returns the sids.
 func (w *world) logouts(application directory.ApplicationID, n int) []string {
 	w.Helper()
+	return w.logoutsNamed(application, string(application), n)
+}
+
+// logoutsNamed is logouts with a prefix for the sids.
+func (w *world) logoutsNamed(application directory.ApplicationID, prefix string, n int) []string {
+	w.Helper()
 	const org = "acme"
 	if _, ok := w.FSM.View().Organization(org); !ok {
 		w.organization(org, "")
@@ -162,7 +168,7 @@ func (w *world) logouts(application directory.ApplicationID, n int) []string {
 	later := stamp(w.Now().Add(time.Hour))
 	var sids []string
 	for i := range n {
-		name := fmt.Sprintf("%s-%d", application, i)
+		name := fmt.Sprintf("%s-%d", prefix, i)
 		var hash, transaction, code directory.Hash
 		copy(hash[:], name)
 		copy(transaction[:], "transaction "+name)

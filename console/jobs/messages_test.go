@@ -178,10 +178,11 @@ func TestLetters_besidesTheOwner(t *testing.T) {
 // The person who made a change gets no mail, or a confirmation; the others get a notice.
 func TestLetters_ownDoing(t *testing.T) {
 	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
+	w.organization("acme", "")
 	w.Must("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind", Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
+	w.breakGlass("acme", "rosa@acme.example") // The operator gives the root user her address.
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload

@@ -24,11 +24,11 @@ const (
 	kindSyncFailures = "sync_failures"
 
 	outcomeSent    = "sent"
-	outcomeRefused = "refused" // permanently, by the mail server: usually an unknown address
+	outcomeRefused = "refused" // the receiver rejects this message: an unknown address, or a 4xx for a logout
 	outcomeFailed  = "failed"  // the receiver is unreachable, or asks for a retry
 
 	outcomeDelivered = "delivered"
-	outcomeGivenUp   = "given_up" // refused once too often
+	outcomeGivenUp   = "given_up" // still refused after two days
 	outcomeNotSent   = "not_sent" // there is no recipient, or no way to reach one
 )
 

@@ -22,11 +22,15 @@ const (
 	queueWorkers = 4                // deliveries to one receiver at once
 	againMin     = time.Second      // between tries, while a receiver fails
 	againMax     = 10 * time.Minute // likewise
-	refusedTries = 3                // until a mail that the mail server refuses is given up: at once, after 1 h and 2 h more
+	lastTry      = 10 * time.Minute // before the ledger drops a message
+	backlogAge   = time.Minute      // from which a message was probably tried by an earlier leader
 )
 
 // LogoutPatience is how long an application has to accept a logout; one that was scaled to zero has to start first.
 const LogoutPatience = time.Minute
+
+// errRejected marks a logout that the application has rejected. It says nothing about other logouts.
+var errRejected = errors.New("the logout was rejected")
 
 // outbox delivers the messages of the ledger, each at least once, and acknowledges them afterwards. Each receiver has its own queue, so
 // that a slow one delays no others. Retry state is kept in memory only: a new leader starts over.
@@ -42,10 +46,13 @@ type outbox struct {
 // destination is the application that a queue leads to; empty: the mail server.
 type destination = directory.ApplicationID
 
-// queue has the deliveries to one receiver.
+// queue has the deliveries to one receiver that are due. Messages that it has rejected are retried one at a time, and only while no
+// other message waits, so they delay nothing however many they are.
 type queue struct {
-	waiting []*delivery // that may be delivered now, oldest first
-	busy    int         // deliveries under way
+	waiting  []*delivery // new messages first
+	rejected []*delivery
+	retrying bool // a rejected message is under way
+	busy     int  // workers
 	backoff
 }
 
@@ -54,7 +61,7 @@ type delivery struct {
 	*directory.Message
 	phase phase
 	backoff
-	refusals int
+	rejected bool     // the last try failed because of this message, not because of the receiver
 	told     []string // addresses whose mail was accepted
 	resting  []string // addresses that are skipped until the deferred ones have their mail
 	verdict  error    // about one of these
@@ -142,7 +149,7 @@ func (o *outbox) sort(view *state.View) {
 	defer o.mu.Unlock()
 	now := o.Now()
 	for _, q := range o.queues {
-		q.waiting = nil
+		q.waiting, q.rejected = nil, nil
 	}
 	known := make(map[directory.MessageID]*delivery, view.MessageCount())
 	for message := range view.Messages() {
@@ -150,6 +157,9 @@ func (o *outbox) sort(view *state.View) {
 		d := o.known[id]
 		if d == nil {
 			d = &delivery{Message: message}
+			if at := instant(message.At); now.Sub(at) > backlogAge {
+				d.due = at // sorts it behind new messages
+			}
 		}
 		known[id] = d
 		if d.phase != waits || now.Before(d.due) {
@@ -160,9 +170,18 @@ func (o *outbox) sort(view *state.View) {
 			q = new(queue)
 			o.queues[message.Application] = q
 		}
-		q.waiting = append(q.waiting, d)
+		if d.rejected {
+			q.rejected = append(q.rejected, d)
+		} else {
+			q.waiting = append(q.waiting, d)
+		}
 	}
 	o.known = known
+	byDue := func(a, b *delivery) int { return a.due.Compare(b.due) }
+	for _, q := range o.queues {
+		slices.SortStableFunc(q.waiting, byDue)
+		slices.SortStableFunc(q.rejected, byDue)
+	}
 }
 
 // begin starts as many workers for each queue as there is work for, up to queueWorkers.
@@ -171,10 +190,11 @@ func (o *outbox) begin(ctx context.Context) {
 	defer o.mu.Unlock()
 	now := o.Now()
 	for id, q := range o.queues {
-		if len(q.waiting) == 0 && q.busy == 0 && !now.Before(q.due) {
+		work := len(q.waiting) + min(len(q.rejected), 1)
+		if work == 0 && q.busy == 0 && !now.Before(q.due) {
 			delete(o.queues, id)
 		}
-		for range min(len(q.waiting), queueWorkers-q.busy) {
+		for range min(work, queueWorkers-q.busy) {
 			q.busy++
 			o.work.Go(func() { o.serve(ctx, q) })
 		}
@@ -197,19 +217,24 @@ func (o *outbox) serve(ctx context.Context, q *queue) {
 	}
 }
 
-// next takes the oldest delivery off a queue; nil ends a worker. While the receiver fails, one worker stays to probe it.
+// next takes the first delivery off a queue; nil ends a worker. While the receiver fails, one worker stays to probe it.
 func (o *outbox) next(ctx context.Context, q *queue) *delivery {
 	mine := ctx.Err() == nil && o.Leads() // else the new leader goes on
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	trouble := q.wait > 0 && (q.busy > 1 || o.Now().Before(q.due))
-	if !mine || trouble || len(q.waiting) == 0 {
+	from := &q.waiting
+	if len(q.waiting) == 0 && !q.retrying {
+		from = &q.rejected
+	}
+	if !mine || trouble || len(*from) == 0 {
 		q.busy--
 		return nil
 	}
-	d := q.waiting[0]
-	q.waiting = q.waiting[1:]
+	d := (*from)[0]
+	*from = (*from)[1:]
 	d.phase = underWay
+	q.retrying = q.retrying || d.rejected
 	return d
 }
 
@@ -229,7 +254,11 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	}
 	ctx, cancel := context.WithTimeout(ctx, LogoutPatience)
 	defer cancel()
-	return outcomeDelivered, o.Logout(ctx, d.Message)
+	err = o.Logout(ctx, d.Message)
+	if directory.KindOf(err) == directory.KindInvalid {
+		err = fmt.Errorf("%w: %w", errRejected, err)
+	}
+	return outcomeDelivered, err
 }
 
 // deliverLink mails a link to one address, unless the link would no longer work.
@@ -291,19 +320,28 @@ func aboutLetter(err error) bool {
 
 // settle notes how a try ended.
 func (o *outbox) settle(ctx context.Context, q *queue, d *delivery, outcome string, err error) {
+	o.mu.Lock()
+	again := d.rejected
+	q.retrying = q.retrying && !again
+	o.mu.Unlock()
 	if err != nil && ctx.Err() != nil { // this node stops; its successor tries
 		return
 	}
-	if err != nil {
-		outcome = o.putOff(q, d, err)
-		o.Logger.LogAttrs(ctx, slog.LevelWarn, "an outbox message could not be delivered",
-			slog.String("kind", kindOf(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),
-			slog.String("organization", string(d.Organization)), slog.String("application", string(d.Application)),
-			slog.Any("error", err))
-	} else {
+	if err == nil {
 		o.finish(q, d)
+		o.Metrics.message(kindOf(d.Message), outcome)
+		return
 	}
+	outcome = o.putOff(q, d, err)
 	o.Metrics.message(kindOf(d.Message), outcome)
+	level := slog.LevelWarn
+	if again && outcome != outcomeGivenUp && errors.Is(err, errRejected) {
+		level = slog.LevelDebug // Thousands of logouts may be rejected every ten minutes.
+	}
+	o.Logger.LogAttrs(ctx, level, "an outbox message could not be delivered",
+		slog.String("kind", kindOf(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),
+		slog.String("organization", string(d.Organization)), slog.String("application", string(d.Application)),
+		slog.Any("error", err))
 }
 
 func (o *outbox) finish(q *queue, d *delivery) {
@@ -312,33 +350,39 @@ func (o *outbox) finish(q *queue, d *delivery) {
 	d.phase, q.backoff = settled, backoff{}
 }
 
-// putOff retries a delivery later. It pauses the whole queue, unless the receiver works and refused only this message.
+// putOff retries a delivery later. It pauses the whole queue, unless the receiver works and rejected only this message.
 func (o *outbox) putOff(q *queue, d *delivery, err error) (outcome string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.Now()
-	d.phase = waits
-	if aboutLetter(err) {
+	d.phase, d.rejected = waits, aboutLetter(err) || errors.Is(err, errRejected)
+	if d.rejected {
 		q.backoff = backoff{}
+	} else if !now.Before(q.due) { // simultaneous failures count once
+		q.later(now, againMin, againMax)
 	}
 	switch {
-	case errors.Is(err, mail.ErrPutOff):
-		d.later(now, againMin, againMax)
-		return outcomeFailed
+	case errors.Is(err, errRejected):
+		return d.refused(now, againMin, againMax)
+	case errors.Is(err, mail.ErrRefused):
+		return d.refused(now, betweenMails, refusedMax)
 	case errors.Is(err, mail.ErrUnanswered): // it may have arrived, so do not repeat it every few minutes
 		d.later(now, betweenMails, refusedMax)
-		return outcomeFailed
-	case errors.Is(err, mail.ErrRefused):
-		d.later(now, betweenMails, refusedMax)
-		if d.refusals++; d.refusals < refusedTries {
-			return outcomeRefused
-		}
+	default:
+		d.later(now, againMin, againMax)
+	}
+	return outcomeFailed
+}
+
+// refused schedules the next try of a rejected message. The last one is shortly before the ledger would drop the message.
+func (d *delivery) refused(now time.Time, least, most time.Duration) (outcome string) {
+	last := instant(d.At + directory.MessageLife).Add(-lastTry)
+	if !now.Before(last) {
 		d.phase = settled
 		return outcomeGivenUp
 	}
-	d.later(now, againMin, againMax)
-	if !now.Before(q.due) { // simultaneous failures count once
-		q.later(now, againMin, againMax)
+	if d.later(now, least, most); d.due.After(last) {
+		d.due = last
 	}
-	return outcomeFailed
+	return outcomeRefused
 }

@@ -341,7 +341,7 @@ func TestOutbox_mailServerDown(t *testing.T) {
 	}
 }
 
-// An address that is refused keeps neither another address nor another message waiting, and is given up in the end.
+// An address that is refused keeps neither another address nor another message waiting, and is given up after two days.
 func TestOutbox_refusedAddress(t *testing.T) {
 	w := newWorld(t)
 	refused := 0
@@ -357,12 +357,19 @@ func TestOutbox_refusedAddress(t *testing.T) {
 	var log strings.Builder
 	o := w.outboxWith(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	w.breakGlass("acme", "rosa@acme.example", "gone@acme.example")
-	for range 24 * 6 {
+	for range 47 * 12 {
 		w.round(o)
-		w.Advance(10 * time.Minute)
+		w.Advance(5 * time.Minute)
+	}
+	if w.waiting() != 1 {
+		t.Errorf("%d messages wait after 47 hours", w.waiting())
+	}
+	for range 12 {
+		w.round(o)
+		w.Advance(5 * time.Minute)
 	}
 	w.mailed("beside a refused address", "rosa@acme.example")
-	if refused != refusedTries || w.waiting() != 0 {
+	if refused != 7 || w.waiting() != 0 { // at once, after 1, 2, 4, 8 and 16 hours more, and at the end
 		t.Errorf("tried %d times, %d messages wait", refused, w.waiting())
 	}
 	if n := counted(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {

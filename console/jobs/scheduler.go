@@ -31,7 +31,8 @@ type Deps struct {
 	Logger    *slog.Logger
 	Metrics   *Metrics
 
-	// Logout tells an application that a session ended, see directory.MessageLogout; nil: none is told.
+	// Logout tells an application that a session ended, see directory.MessageLogout; nil: none is told. An error of
+	// KindInvalid means that the application rejected this message only.
 	Logout func(context.Context, *directory.Message) error
 	// Setup mails a setup link to an address of an organization, see directory.MessageSetup; nil: no mail is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error

@@ -52,7 +52,7 @@ var signInChecks = []struct {
 		"newcomer_taken":    "Somebody else here has this name or address.",
 		"newcomer_email":    "Your identity provider does not confirm that the address is verified.",
 		"newcomer_domain":   "The address is not in a verified domain of this connection.",
-		"newcomer_reserved": "Emergency addresses and the root account sign in with a code or passkey, not through the identity provider.",
+		"newcomer_reserved": "Emergency addresses and the root account sign in with a code or passkey, not through the identity provider. To give the root account’s address to a person, the root user first changes it at /account/keys, or asks the operator.",
 		"userinfo":          "Your identity provider did not send the person’s e-mail address. Add it to the ID token there.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},

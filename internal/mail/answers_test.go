@@ -146,3 +146,13 @@ func TestField_surroundings08_xoauth2(t *testing.T) {
 		t.Errorf("with another secret: %v", err)
 	}
 }
+
+// A server that rejects the announced size still accepts other letters.
+func TestSend_tooLargeConcernsOnlyThatLetter(t *testing.T) {
+	server := new(mailtest.Sink).Server()
+	server.MaxMessageBytes = 100
+	err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, server, false)}).Send(t.Context(), letter())
+	if !errors.Is(err, mail.ErrRefused) {
+		t.Errorf("%v, want a rejection of the letter", err)
+	}
+}

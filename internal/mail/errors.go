@@ -3,6 +3,7 @@ package mail
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/emersion/go-smtp"
@@ -53,7 +54,20 @@ func verdict(step string, err error) error {
 	return fmt.Errorf("%s: %w: the mail server answers %s", step, ErrPutOff, codes(answer))
 }
 
+// senderVerdict classifies a failure of MAIL FROM. It affects all letters, unless the server rejects the announced size (RFC 1870 §6.1).
+func senderVerdict(err error) error {
+	answer, ok := errors.AsType[*smtp.SMTPError](err)
+	if ok && answer.Code == tooLarge && (answer.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, answer.EnhancedCode)) {
+		return fmt.Errorf("announce the letter: %w: the mail server answers %s", ErrRefused, codes(answer))
+	}
+	return trouble("name the sender", err)
+}
+
+// sizeCodes say that a message is too large for the system, or for the mailbox (RFC 3463).
+var sizeCodes = []smtp.EnhancedCode{{5, 3, 4}, {5, 2, 3}}
+
 const (
+	tooLarge               = 552
 	authenticationRequired = 530 // RFC 4954 §6
 	closing                = 421 // RFC 5321 §4.2.3
 	noStorage              = 452

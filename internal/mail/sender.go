@@ -197,7 +197,7 @@ func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message [
 		return fmt.Errorf("%w: the mail server takes ASCII addresses only", ErrRefused)
 	}
 	if err := client.Mail(s.from.Address, options); err != nil {
-		return trouble("name the sender", err)
+		return senderVerdict(err)
 	}
 	if err := client.Rcpt(to, nil); err != nil {
 		return verdict("name the recipient", err)

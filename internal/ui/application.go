@@ -5,6 +5,7 @@ type LeaveApplication struct {
 	Frame
 	Name        string // of the person; empty: unknown
 	Application string // its name; empty: none that is known here
+	Elsewhere   bool   // the session is not this browser's
 	Action      string // where the answer goes
 	Back        string // where to go on without signing out; empty: to our own page
 	Hidden      []Field

@@ -1,18 +1,10 @@
 package ui
 
 import (
-	"bytes"
-	"encoding/xml"
-	"errors"
 	"image"
-	_ "image/jpeg" // for image.Decode
+	_ "image/jpeg" // for image.DecodeConfig
 	_ "image/png"  // likewise
-	"io"
-	"iter"
-	"regexp"
 	"strings"
-
-	"golang.org/x/text/encoding/charmap"
 )
 
 // Logo is a picture whose format was found in its content.
@@ -44,11 +36,8 @@ func ReadLogo(file string) (Logo, error) {
 		}
 		return Logo{Asset{"image/" + format, []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}
-	for element, err := range elements(file) {
-		if err == nil && element.Name.Local == "svg" {
-			return Logo{Asset: Asset{"image/svg+xml", []byte(file)}, Name: "logo.svg"}, nil
-		}
-		break
+	if root, _, err := openSVG(file); err == nil && root.Name.Local == "svg" {
+		return Logo{Asset: Asset{"image/svg+xml", []byte(file)}, Name: "logo.svg"}, nil
 	}
 	return Logo{}, errNoLogo
 }
@@ -60,71 +49,11 @@ func CheckLogo(file string) error {
 	if err != nil {
 		return err
 	}
-	if logo.Name != "logo.svg" {
-		if _, _, err := image.Decode(bytes.NewReader(logo.Body)); err != nil {
-			return errDamaged
-		}
-		return nil
-	}
-	for element, err := range elements(file) {
-		if err != nil {
-			return errDamaged
-		}
-		if err := checkElement(element); err != nil {
-			return err
-		}
+	switch {
+	case logo.Name == "logo.svg":
+		return checkSVG(file)
+	case logo.Name == "logo.png" && !completePNG(logo), logo.Name == "logo.jpeg" && !completeJPEG(logo.Body):
+		return errDamaged
 	}
 	return nil
-}
-
-const svgSpace = "http://www.w3.org/2000/svg"
-
-func checkElement(e xml.StartElement) error {
-	if e.Name.Local == "svg" && e.Name.Space != svgSpace {
-		return wrong("logo", "needs xmlns=%q in its svg element", svgSpace)
-	}
-	script := e.Name.Local == "script"
-	for _, a := range e.Attr {
-		script = script || a.Name.Space == "" && strings.HasPrefix(a.Name.Local, "on")
-		if target := strings.TrimSpace(a.Value); a.Name.Local == "href" && !strings.HasPrefix(target, "#") && !strings.HasPrefix(target, "data:image/") {
-			return wrong("logo", "refers to another file or address: save it with its pictures embedded, and without links")
-		}
-	}
-	if script {
-		return wrong("logo", "contains a script: save it as a plain SVG, or as a PNG")
-	}
-	return nil
-}
-
-// entity is one of the abbreviations that Illustrator declares for namespaces. They are short, so a file cannot grow much by them.
-var entity = regexp.MustCompile(`<!ENTITY\s+(\w+)\s+"([^"&<]{0,200})"`)
-
-// elements iterates over those of an XML document, up to the first error.
-func elements(file string) iter.Seq2[xml.StartElement, error] {
-	return func(yield func(xml.StartElement, error) bool) {
-		document := xml.NewDecoder(strings.NewReader(file))
-		document.Entity = make(map[string]string)
-		document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // only ASCII is looked at
-			return charmap.ISO8859_1.NewDecoder().Reader(in), nil
-		}
-		for {
-			token, err := document.Token()
-			if err != nil {
-				if !errors.Is(err, io.EOF) {
-					yield(xml.StartElement{}, err)
-				}
-				return
-			}
-			switch token := token.(type) {
-			case xml.Directive:
-				for _, declared := range entity.FindAllStringSubmatch(string(token), -1) {
-					document.Entity[declared[1]] = declared[2]
-				}
-			case xml.StartElement:
-				if !yield(token, nil) {
-					return
-				}
-			}
-		}
-	}
 }

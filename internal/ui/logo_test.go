@@ -2,9 +2,13 @@ package ui
 
 import (
 	"bytes"
+	"compress/zlib"
+	"encoding/binary"
+	"hash/crc32"
 	"image"
 	"image/jpeg"
 	"image/png"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -22,6 +26,63 @@ func drawing(within string) string {
 	return `<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink">` + within + `</svg>`
 }
 
+// These have the structure of the files that the programs save.
+const (
+	inkscapeLogo = `<?xml version="1.0" encoding="UTF-8" standalone="no"?>
+<!-- Created with Inkscape (http://www.inkscape.org/) -->
+<svg xmlns="http://www.w3.org/2000/svg" xmlns:inkscape="http://www.inkscape.org/namespaces/inkscape" xmlns:cc="http://creativecommons.org/ns#"
+ xmlns:sodipodi="http://sodipodi.sourceforge.net/DTD/sodipodi-0.dtd" xmlns:rdf="http://www.w3.org/1999/02/22-rdf-syntax-ns#" sodipodi:docname="image(1).svg">
+<sodipodi:namedview pagecolor="#ffffff"><inkscape:grid type="xygrid"/></sodipodi:namedview>
+<defs><inkscape:path-effect effect="powerstroke" only_selected="false"/><linearGradient id="a"><stop offset="0"/></linearGradient></defs>
+<metadata><rdf:RDF><cc:Work rdf:about=""><cc:license rdf:resource="http://creativecommons.org/licenses/by/4.0/"/></cc:Work></rdf:RDF></metadata>
+<g inkscape:groupmode="layer"><path style="fill:url(#a)" d="M0 0h8v8z"/><flowRoot><flowRegion/><flowPara>Acme</flowPara></flowRoot></g></svg>`
+
+	illustratorLogo = `<?xml version="1.0" encoding="utf-8"?>
+<!DOCTYPE svg PUBLIC "-//W3C//DTD SVG 1.1//EN" "http://www.w3.org/Graphics/SVG/1.1/DTD/svg11.dtd" [
+	<!ENTITY ns_ai "http://ns.adobe.com/AdobeIllustrator/10.0/">
+	<!ENTITY ns_sfw "http://ns.adobe.com/SaveForWeb/1.0/">
+]>
+<svg xmlns="http://www.w3.org/2000/svg" xmlns:i="&ns_ai;" xmlns:xlink="http://www.w3.org/1999/xlink" xml:space="preserve">
+<style type="text/css"><![CDATA[@font-face{font-family:A;src:url("data:;base64,\
+AAAA")}.st0{clip-path:url(#SVGID_2_);}]]></style>
+<metadata><sfw xmlns="&ns_sfw;"><slices/></sfw></metadata>
+<switch><foreignObject requiredExtensions="&ns_ai;" width="1" height="1"><i:pgfRef xlink:href="#adobe_illustrator_pgf"/></foreignObject>
+<g i:extraneous="self"><path class="st0" d="M0 0h8v8z"/></g></switch><i:pgf id="adobe_illustrator_pgf"><![CDATA[eJzs]]></i:pgf></svg>`
+
+	figmaLogo = `<svg width="8" height="8" fill="none" xmlns="http://www.w3.org/2000/svg">
+<foreignObject width="8" height="8"><div xmlns="http://www.w3.org/1999/xhtml" style="backdrop-filter:blur(2px);clip-path:url(#blur);height:100%"></div></foreignObject>
+<g filter="url(#filter0_d)" data-figma-bg-blur-radius="4"><rect width="8" height="8"/></g>
+<defs><filter id="filter0_d"><feFlood flood-opacity="0"/><feGaussianBlur stdDeviation="2"/><feBlend/></filter><clipPath id="blur"/></defs></svg>`
+)
+
+// deepPNG returns a transparent square with 16 bits for each of four channels, and data for some of its rows.
+func deepPNG(side, rows int) string {
+	var pixels bytes.Buffer
+	compressor, row := zlib.NewWriter(&pixels), make([]byte, 1+8*side)
+	for range rows {
+		_, _ = compressor.Write(row)
+	}
+	_ = compressor.Close()
+	size := binary.BigEndian.AppendUint32(nil, uint32(side))
+	file := []byte("\x89PNG\r\n\x1a\n")
+	for _, chunk := range []string{"IHDR" + string(size) + string(size) + "\x10\x06\x00\x00\x00", "IDAT" + pixels.String(), "IEND"} {
+		file = append(binary.BigEndian.AppendUint32(file, uint32(len(chunk)-4)), chunk...)
+		file = binary.BigEndian.AppendUint32(file, crc32.ChecksumIEEE([]byte(chunk)))
+	}
+	return string(file)
+}
+
+func TestCheckLogo_needsLittleMemory(t *testing.T) {
+	file := deepPNG(maxLogoSide, maxLogoSide)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	err := CheckLogo(file)
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; err != nil || allocated > 4<<20 {
+		t.Errorf("%v; %d bytes were allocated for a file of %d", err, allocated, len(file))
+	}
+}
+
 // logos are files, each with a part of why it is refused.
 func logos(t testing.TB) map[string]struct{ file, refusal string } {
 	var photo bytes.Buffer
@@ -29,23 +90,49 @@ func logos(t testing.TB) map[string]struct{ file, refusal string } {
 		t.Fatal(err)
 	}
 	return map[string]struct{ file, refusal string }{
-		"PNG":              {picture(t, 8), ""},
-		"JPEG":             {photo.String(), ""},
-		"byte order mark":  {"\ufeff<?xml version=\"1.0\"?>\r\n" + drawing(""), ""},
-		"Latin-1":          {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + drawing("<title>M\xfcller</title>"), ""},
-		"Illustrator":      {`<!DOCTYPE svg [<!ENTITY ns_svg "http://www.w3.org/2000/svg">]><svg xmlns="&ns_svg;"><style>.a{fill:red}</style></svg>`, ""},
-		"its own parts":    {drawing(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
-		"half a PNG":       {picture(t, 8)[:40], "damaged"},
-		"half a drawing":   {drawing("<g/>")[:90], "damaged"},
-		"from a web page":  {`<svg viewBox="0 0 1 1"/>`, "xmlns"},
-		"script":           {drawing("<script>run()</script>"), "script"},
-		"handler":          {drawing(`<g onload="run()"/>`), "script"},
-		"linked picture":   {drawing(`<image xlink:href="logo.png"/>`), "another file"},
-		"link":             {drawing(`<a href="https://acme.example/"/>`), "another file"},
-		"GIF":              {"GIF89a", "not a PNG"},
-		"a page, not logo": {"<html>" + drawing("") + "</html>", "not a PNG"},
-		"heavy":            {picture(t, 8) + strings.Repeat("\x00", MaxLogo), "256 KiB"},
-		"wide":             {picture(t, maxLogoSide+1), "pixels"},
+		"PNG":                   {picture(t, 8), ""},
+		"JPEG":                  {photo.String(), ""},
+		"byte order mark":       {"\ufeff<?xml version=\"1.0\"?>\r\n" + drawing(""), ""},
+		"Latin-1":               {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + drawing("<title>M\xfcller</title>"), ""},
+		"Illustrator":           {`<!DOCTYPE svg [<!ENTITY ns_svg "http://www.w3.org/2000/svg">]><svg xmlns="&ns_svg;"><style>.a{fill:red}</style></svg>`, ""},
+		"its own parts":         {drawing(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
+		"Inkscape":              {inkscapeLogo, ""},
+		"Illustrator, editable": {illustratorLogo, ""},
+		"Figma":                 {figmaLogo, ""},
+		"animation":             {drawing(`<circle r="1"><animate attributeName="r" to="2" dur="1s"/></circle>`), ""},
+		"import":                {drawing(`<style>@import "a.css";</style>`), "another file"},
+		"split import":          {drawing(`<style>@im<![CDATA[port]]><!-- --> "a.css";</style>`), "another file"},
+		"escaped import":        {drawing(`<style>@\49 mp\ort "a.css";</style>`), "another file"},
+		"url in a sheet":        {drawing(`<style>a{fill:url(#a);mask:URL( 'http://acme.example/a' )}</style>`), "another file"},
+		"url in an attribute":   {drawing(`<path fill="url(http://acme.example/a#b)"/>`), "another file"},
+		"image set":             {drawing(`<g style="mask:image-set('a.png' 1x)"/>`), "another file"},
+		"linked sheet":          {`<?xml-stylesheet href="a.css"?>` + drawing(""), "another file"},
+		"animated link":         {drawing(`<image><set attributeName="href" to="a.png"/></image>`), "another file"},
+		"animated xlink":        {drawing(`<a><animate attributeName="xlink:href" values="a"/></a>`), "another file"},
+		"animated handler":      {drawing(`<set attributeName="onclick" to="run()"/>`), "script"},
+		"foreignObject":         {drawing(`<foreignObject><div xmlns="` + htmlSpace + `">Hello</div></foreignObject>`), "foreignObject"},
+		"empty foreignObject":   {drawing(`<foreignObject/>`), "foreignObject"},
+		"not quite Figma":       {strings.Replace(figmaLogo, "></div>", "><p>Hello</p></div>", 1), "foreignObject"},
+		"Figma with a url":      {strings.Replace(figmaLogo, "url(#blur)", "url(a.svg)", 1), "another file"},
+		"HTML in metadata":      {drawing(`<metadata><iframe xmlns="` + htmlSpace + `" src="a"/></metadata>`), "iframe"},
+		"unknown element":       {drawing(`<handler/>`), "handler"},
+		"default attribute":     {`<!DOCTYPE svg [<!ATTLIST svg onload CDATA "run()">]>` + drawing(""), "DOCTYPE"},
+		"entity twice":          {`<!DOCTYPE svg [<!ENTITY a "a.png"><!ENTITY a "#a">]>` + drawing(`<use href="&a;"/>`), "DOCTYPE"},
+		"half a JPEG":           {photo.String()[:photo.Len()-3], "damaged"},
+		"PNG without its end":   {strings.TrimSuffix(picture(t, 8), "\x82"), "damaged"},
+		"PNG with a wrong byte": {strings.Replace(picture(t, 8), "IDATx", "IDATy", 1), "damaged"},
+		"PNG with too few rows": {deepPNG(8, 7), "damaged"},
+		"half a PNG":            {picture(t, 8)[:40], "damaged"},
+		"half a drawing":        {drawing("<g/>")[:90], "damaged"},
+		"from a web page":       {`<svg viewBox="0 0 1 1"/>`, "xmlns"},
+		"script":                {drawing("<script>run()</script>"), "script"},
+		"handler":               {drawing(`<g onload="run()"/>`), "script"},
+		"linked picture":        {drawing(`<image xlink:href="logo.png"/>`), "another file"},
+		"link":                  {drawing(`<a href="https://acme.example/"/>`), "another file"},
+		"GIF":                   {"GIF89a", "not a PNG"},
+		"a page, not logo":      {"<html>" + drawing("") + "</html>", "not a PNG"},
+		"heavy":                 {picture(t, 8) + strings.Repeat("\x00", MaxLogo), "256 KiB"},
+		"wide":                  {picture(t, maxLogoSide+1), "pixels"},
 	}
 }
 

@@ -50,7 +50,7 @@ func (s *Service) tell(ctx context.Context, message *directory.Message) (address
 }
 
 // DeliverLogout tells an application that a session ended (Back-Channel Logout §2.5). No error: it knows, or is not to be told;
-// else the caller comes again.
+// else the caller comes again. The error is of KindInvalid if the application works, and rejects only this logout.
 func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message) (err error) {
 	defer func() {
 		outcome := "ok"
@@ -74,8 +74,11 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 	}
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10) // so that the connection can serve the next one
-	if resp.StatusCode < 200 || resp.StatusCode > 299 {
-		return fmt.Errorf("application %s answered %d to a logout", message.Application, resp.StatusCode)
+	switch status := resp.StatusCode; {
+	case status/100 == 2:
+		return nil
+	case status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests:
+		return directory.Errorf(directory.KindInvalid, "", "application %s answered %d to a logout", message.Application, status)
 	}
-	return nil
+	return fmt.Errorf("application %s answered %d to a logout", message.Application, resp.StatusCode)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/authserver"
@@ -13,6 +14,8 @@ import (
 type Goodbye struct {
 	// Ask: the person has to say that this is wanted, because no ID token of this very session confirms it.
 	Ask bool
+	// Elsewhere: the logout is about a session that this browser does not have. The browser's own session, if any, must stay.
+	Elsewhere bool
 	// Location is the application's address to go to when the session has ended; empty: stay here.
 	Location string
 	// Kept is Location for a browser that first goes to its identity provider: to be kept there and given to Onward when it is
@@ -23,6 +26,16 @@ type Goodbye struct {
 	Person      string
 	// Parameters are to be sent back with the answer.
 	Parameters url.Values
+}
+
+// fieldSession is the parameter of the question's form that has a sealed hinted.
+const fieldSession = "session"
+
+// hinted is the session of an id_token_hint that the person is asked about. The form has it in place of the token, which names the
+// person.
+type hinted struct {
+	Session   directory.SessionID `json:"sid"`
+	Elsewhere bool                `json:"elsewhere,omitempty"`
 }
 
 // farewell is where an application wants a browser after a logout, sealed.
@@ -42,7 +55,7 @@ func (f *farewell) location() string {
 }
 
 // Logout judges a logout request (OpenID Connect RP-Initiated Logout §2) of a browser with this session cookie. The caller ends
-// the session. Errors: *authserver.Error without Redirect; KindUnavailable.
+// the browser's session, or asks and calls ConfirmLogout. Errors: *authserver.Error without Redirect; KindUnavailable.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (bye Goodbye, err error) {
 	defer s.count("logout", &err)
 	if fault := authserver.Once(values); fault != nil {
@@ -64,16 +77,66 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 		return Goodbye{}, fault
 	}
 	who, err := s.Resolve(ctx, session)
-	switch directory.KindOf(err) {
-	case 0:
-		bye.Ask = !verified || hint.Session != who.Session.ID
-		bye.Person = who.User.DisplayName
-	case directory.KindUnauthenticated:
-		return bye, nil // nothing to end
-	default:
+	if err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
 		return Goodbye{}, err
 	}
-	return bye, nil
+	if err == nil {
+		bye.Ask = !verified || hint.Session != who.Session.ID
+		bye.Person = who.User.DisplayName
+	}
+	if !verified || err == nil && !bye.Ask {
+		return bye, nil
+	}
+	other, err := s.liveSession(ctx, hint.Session)
+	if err != nil || other == nil {
+		return bye, err
+	}
+	// ID tokens appear in addresses and logs, so a token alone does not end a session.
+	bye.Ask = true
+	if who.Session == nil || who.Session.Organization != other.Organization || who.Session.User != other.User {
+		bye.Elsewhere, bye.Person = true, ""
+	}
+	sealed, err := sealText(s.farewells, hinted{other.ID, bye.Elsewhere}, fieldSession)
+	bye.Parameters.Set(fieldSession, sealed)
+	return bye, err
+}
+
+// ConfirmLogout takes the Parameters of a question that the person has confirmed, and ends the session of the request's
+// id_token_hint. The caller ends the browser's session, unless Elsewhere is set. Errors: as for Logout.
+func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.Values) (Goodbye, error) {
+	bye, err := s.Logout(ctx, session, values)
+	if err != nil || !values.Has(fieldSession) {
+		return bye, err
+	}
+	var asked hinted
+	if openText(s.farewells, values.Get(fieldSession), fieldSession, &asked) != nil {
+		return Goodbye{}, authserver.Refuse(authserver.CodeInvalidRequest, "the form is damaged; sign out again")
+	}
+	bye.Elsewhere = asked.Elsewhere
+	other, err := s.liveSession(ctx, asked.Session)
+	if err != nil || other == nil {
+		return bye, err
+	}
+	result, err := s.Proposer.Propose(ctx, command.Command{
+		Organization: other.Organization, Actor: "user:" + string(other.User), Payload: &command.CloseSession{Hash: other.Hash},
+	})
+	if err != nil {
+		return Goodbye{}, err
+	}
+	return bye, result.Err()
+}
+
+// liveSession finds a session by its id. It returns nil if the session has ended. Errors: KindUnavailable.
+func (s *Service) liveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
+	view, found, err := s.find(ctx, func(view *state.View) bool {
+		session, ok := view.SessionByID(id)
+		return ok && !session.Expired(s.now())
+	})
+	if !found {
+		return nil, err
+	}
+	session, _ := view.SessionByID(id)
+	return session, nil
 }
 
 // destination finds out where to go afterwards.

@@ -202,11 +202,11 @@ func TestDeliverLogout_failures(t *testing.T) {
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
 		t.Errorf("it does not want to know: %v", err)
 	}
-	for _, status := range []int{http.StatusFound, http.StatusBadRequest, http.StatusServiceUnavailable} {
+	for status, rejected := range map[int]bool{302: false, 400: true, 401: true, 404: true, 408: false, 429: false, 500: false, 503: false} {
 		address, _ := receiver(t, status)
 		h.put(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
-		if err := h.DeliverLogout(t.Context(), message); err == nil {
-			t.Errorf("%d passed", status)
+		if err := h.DeliverLogout(t.Context(), message); err == nil || (directory.KindOf(err) == directory.KindInvalid) != rejected {
+			t.Errorf("%d: %v, want a rejection of this logout only: %v", status, err, rejected)
 		}
 	}
 	address, posts := receiver(t, http.StatusOK)

@@ -34,7 +34,7 @@ func (s *Service) askAddress(ctx context.Context, p Person, typed string) (Cooki
 	}
 	held, ok := root.organization.Credentials(root.who.email)
 	switch {
-	case !root.organization.FreeForRoot(email):
+	case !root.organization.FreeForRoot(email), root.organization.AddressInUse(email):
 		return Cookie{}, refuse(ReasonAddressTaken, nil)
 	case !ok || len(held.Passkeys)+len(held.Recovery) == 0:
 		return Cookie{}, refuse(ReasonNothingLeft, nil)

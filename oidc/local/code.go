@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/subtle"
+	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -63,7 +64,7 @@ func recoverer(view *state.View, hash directory.Hash, email string) (signer, boo
 // MailRequest asks for a code by e-mail, for an invited person.
 type MailRequest struct {
 	Email        string
-	Organization string // slug; empty: the one that has the address's domain, or else that invited it
+	Organization string // slug; empty: one that invited the address
 	Place        string // the network that it came from; empty: this machine
 	Visit        Visit
 }
@@ -85,8 +86,10 @@ func (s *Service) mailInvited(ctx context.Context, req MailRequest) (Cookie, *Re
 	}
 	c := s.newChallenge()
 	o, ok := organization(view, slug, email)
-	if !ok && slug == "" {
-		o, ok = inviting(view, email)
+	if slug == "" {
+		if inviter, found := inviting(view, email, s.now()); found {
+			o, ok = inviter, true
+		}
 	}
 	if !ok {
 		return s.mailNothing(ctx, &c, "", email)
@@ -98,17 +101,36 @@ func (s *Service) mailInvited(ctx context.Context, req MailRequest) (Cookie, *Re
 	return s.mailCode(ctx, &c, &who, &req.Visit, req.Place)
 }
 
-// inviting finds the organization that invited a person whose address is in no organization's domain, such as a contractor; if
-// there are several, the last one, which the e-mail names. It always searches all organizations, so that the response time
-// reveals nothing.
-func inviting(view *state.View, email string) (found *state.Organization, ok bool) {
-	var last directory.Time
+// inviting finds the organization in which an address can sign in with a mailed code. Any organization can invite any address, so a
+// new invitation must not divert people from the organization that they use. If there are several, it prefers the one that has the
+// address's domain, then one that would open a session, then an accepted invitation, then the newest. The email names the
+// organization. It always searches all organizations, so that the response time reveals nothing.
+func inviting(view *state.View, email string, now directory.Time) (found *state.Organization, ok bool) {
+	domain := directory.EmailDomain(email)
+	bestRank, newest := 0, directory.Time(0)
 	for o := range view.Organizations() {
-		if kind, user := o.AccountKind(email); kind == directory.AccountInvited && user.Active && user.Created >= last {
-			found, ok, last = o, true, user.Created
+		who, signs := signerOf(o, email)
+		if !signs || who.kind != directory.AccountInvited {
+			continue
+		}
+		user, _ := o.User(who.user)
+		rank := 0
+		switch {
+		case o.Lapsed(user, now):
+		case slices.Contains(o.Record().Domains, domain):
+			rank = 4
+		case o.ShutsOut(user, now):
+			rank = 1
+		case who.invitation == nil:
+			rank = 3
+		default:
+			rank = 2
+		}
+		if rank > bestRank || rank == bestRank && user.Created >= newest {
+			found, bestRank, newest = o, rank, user.Created
 		}
 	}
-	return found, ok
+	return found, found != nil
 }
 
 func organization(view *state.View, slug, email string) (*state.Organization, bool) {

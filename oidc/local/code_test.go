@@ -193,6 +193,57 @@ func TestMailCode_invitedTwice(t *testing.T) {
 	}
 }
 
+// signsInto requests a code with an address alone, and returns the organization of the session.
+func (h *harness) signsInto(email string) directory.OrganizationID {
+	h.Helper()
+	cookie, err := h.MailCode(h.Context(), MailRequest{Email: email})
+	if err != nil {
+		h.Fatal(err)
+	}
+	done, err := h.CheckCode(h.Context(), visit(cookie), h.mailed(email))
+	if err != nil {
+		h.Fatal(err)
+	}
+	return h.session(&done).Organization
+}
+
+func TestMailCode_addressInAnotherOrganizationsDomain(t *testing.T) {
+	h := newHarness(t)
+	h.Advance(time.Minute)
+	h.invite(globex, "zoe@acme.example")
+	h.invite(globex, staffAddress)
+	if got := h.signsInto("zoe@acme.example"); got != globex {
+		t.Errorf("the guest is in %s", got)
+	}
+	if got := h.signsInto(staffAddress); got != acme {
+		t.Errorf("a later invitation diverted acme's own person to %s", got)
+	}
+	// The invitation elsewhere opens no session where single sign-on is required.
+	h.connect()
+	h.change(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
+	if got := h.signsInto(staffAddress); got != globex {
+		t.Errorf("with require_sso in acme, the session is in %s", got)
+	}
+	h.askFor(staffAddress, "acme", "")
+	if letters := h.mail(); len(letters) != 0 {
+		t.Errorf("acme was named, and there are letters: %v", letters)
+	}
+}
+
+func TestMailCode_newInvitationDivertsNobody(t *testing.T) {
+	h := newHarness(t)
+	h.signsInto(guestAddress) // accepts the invitation
+	h.Advance(time.Minute)
+	h.invite(globex, guestAddress)
+	if got := h.signsInto(guestAddress); got != acme {
+		t.Errorf("the session is in %s", got)
+	}
+	h.change(func(f *command.OrganizationFields) { f.Suspended = true })
+	if got := h.signsInto(guestAddress); got != globex {
+		t.Errorf("while acme is suspended, the session is in %s", got)
+	}
+}
+
 // Somebody who became the root user meanwhile cannot do with the mailed code alone.
 func TestMailCode_promoted(t *testing.T) {
 	h := newHarness(t)

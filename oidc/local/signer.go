@@ -39,6 +39,16 @@ func signerOf(o *state.Organization, email string) (signer, bool) {
 	return who, ok && !who.mustUseProvider()
 }
 
+// Accepts reports whether a user can sign in with a passkey or a code.
+func Accepts(o *state.Organization, user *directory.User) bool {
+	address := user.UserNameKey
+	if user.Source == directory.SourceRoot {
+		address = o.Record().RootEmail
+	}
+	who, ok := signerOf(o, address)
+	return ok && who.user == user.ID
+}
+
 // accountOf is signerOf, but includes people who must use the identity provider.
 func accountOf(o *state.Organization, email string) (signer, bool) {
 	kind, user := o.AccountKind(email)

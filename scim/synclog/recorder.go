@@ -142,8 +142,12 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	if second := now.Unix(); f.second != second {
 		f.second, f.count = second, 0
 	}
+	share := failuresPerSecond
+	if row.FailedDeactivation() { // Other failures must not crowd these out.
+		share *= 2
+	}
 	switch {
-	case f.count >= failuresPerSecond:
+	case f.count >= share:
 		f.over, f.more = row, f.more+1
 	case r.waiting >= maxFailures:
 		r.metrics.drop(recordFailure, 1)

@@ -310,7 +310,7 @@ groups:
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDomainLost
         expr: >-
-          sum by (region, domicile_cluster) (increase(domicile_errands_total{kind="domain_lost",outcome=~"delivered|given_up|not_sent"}[1h])
+          sum by (region, domicile_cluster) (increase(domicile_errands_total{kind="domain_lost",outcome=~"delivered|refused|given_up|not_sent"}[1h])
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:

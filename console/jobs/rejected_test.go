@@ -1,0 +1,124 @@
+package jobs
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"domicile/fsm/directory"
+)
+
+var errBadRequest = directory.Errorf(directory.KindInvalid, "", "answered 400")
+
+// rejecting returns an outbox whose logouts go to a function.
+func (w *world) rejecting(logout func(sid string) error) *outbox {
+	w.address = "127.0.0.1:1" // never dialed
+	return w.outboxWith(func(d *Deps) {
+		d.Post, d.Logout = nil, func(_ context.Context, m *directory.Message) error { return logout(m.Detail) }
+	})
+}
+
+func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
+	w := newWorld(t)
+	w.applications("shop")
+	w.logouts("shop", 2)
+	var rejected, delivered atomic.Int64
+	o := w.rejecting(func(sid string) error {
+		if strings.HasPrefix(sid, "later") {
+			delivered.Add(1)
+			return nil
+		}
+		rejected.Add(1)
+		return errBadRequest
+	})
+	minutes := func(n int) {
+		for range n {
+			w.round(o)
+			w.Advance(time.Minute)
+		}
+	}
+	minutes(47 * 60)
+	w.logoutsNamed("shop", "later", 1)
+	minutes(1)
+	if delivered.Load() != 1 {
+		t.Error("a later logout was not delivered at once")
+	}
+	minutes(1)
+	if n := rejected.Load() / 2; w.waiting() != 2 || n < 47*5 || n > 47*7 {
+		t.Errorf("%d messages wait, each was tried %d times; want about every ten minutes", w.waiting(), n)
+	}
+	minutes(58)
+	if n := counted(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || w.waiting() != 0 {
+		t.Errorf("after two days %v were given up, and %d wait", n, w.waiting())
+	}
+}
+
+// Retries of rejected logouts neither come before a new logout nor occupy all workers, even if the application is slow to reject them.
+func TestOutbox_thousandsOfRejectedLogoutsDelayNoOther(t *testing.T) {
+	const many = 2000
+	w := newWorld(t)
+	w.applications("shop")
+	w.logouts("shop", many)
+	var slow atomic.Bool
+	var rejected, delivered atomic.Int64
+	release := make(chan struct{})
+	o := w.rejecting(func(sid string) error {
+		if strings.HasPrefix(sid, "later") {
+			delivered.Add(1)
+			return nil
+		}
+		if rejected.Add(1); slow.Load() {
+			<-release
+		}
+		return errBadRequest
+	})
+	w.round(o)
+	slow.Store(true)
+	w.Advance(time.Minute)
+	poll := func() {
+		if err := o.run(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}
+	eventually(t, "a retry is under way", func() bool { poll(); return rejected.Load() > many })
+	w.logoutsNamed("shop", "later", 1)
+	eventually(t, "the new logout is delivered", func() bool { poll(); return delivered.Load() == 1 })
+	if n := rejected.Load() - many; n != 1 {
+		t.Errorf("%d retries are under way", n)
+	}
+	close(release)
+	o.wait()
+	if n := rejected.Load(); n != 2*many {
+		t.Errorf("%d tries, want two for each of %d logouts", n, many)
+	}
+}
+
+// A new leader does not know which messages were rejected before.
+func TestOutbox_newLeaderDeliversNewLogoutsFirst(t *testing.T) {
+	w := newWorld(t)
+	w.applications("shop")
+	w.logouts("shop", 100)
+	w.Advance(time.Hour)
+	w.logoutsNamed("shop", "later", 1)
+	delivered := make(chan struct{})
+	done := sync.OnceFunc(func() { close(delivered) })
+	var first atomic.Bool
+	o := w.rejecting(func(sid string) error {
+		if strings.HasPrefix(sid, "later") {
+			first.Store(true)
+			done()
+			return nil
+		}
+		<-delivered
+		return errBadRequest
+	})
+	defer o.wait()
+	defer done()
+	if err := o.run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the new logout is delivered before the backlog", first.Load)
+}

@@ -1,0 +1,10 @@
+package directory
+
+// RootAddressReserved is the detail of the error for a user who would get the root user's address.
+const RootAddressReserved = "this is the root user's address; to give it to a person, the root user first changes it at /account/keys, " +
+	"or the operator with domicile org update --root-email"
+
+// HasAddress reports whether a folded address is the user's name or primary address.
+func (u *User) HasAddress(address string) bool {
+	return address != "" && (u.UserNameKey == address || u.Email() == address)
+}

@@ -1,0 +1,202 @@
+package ui
+
+import (
+	"encoding/xml"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/encoding/charmap"
+)
+
+const (
+	svgSpace         = "http://www.w3.org/2000/svg"
+	htmlSpace        = "http://www.w3.org/1999/xhtml"
+	mathSpace        = "http://www.w3.org/1998/Math/MathML"
+	illustratorSpace = "http://ns.adobe.com/AdobeIllustrator/10.0/"
+)
+
+var (
+	errScript   = wrong("logo", "contains a script: save it as a plain SVG, or as a PNG")
+	errExternal = wrong("logo", "refers to another file or address: save it with its pictures embedded, and without links")
+)
+
+func unsupported(name string) error {
+	return wrong("logo", "contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
+}
+
+// svgElements are the allowed elements of the SVG namespace. The last two lines are drafts that Inkscape writes.
+var svgElements = strings.Fields(`
+	svg g defs symbol use switch a view title desc metadata style color-profile
+	path rect circle ellipse line polyline polygon image text tspan textPath tref
+	marker pattern clipPath mask linearGradient radialGradient stop
+	filter feBlend feColorMatrix feComponentTransfer feComposite feConvolveMatrix feDiffuseLighting feDisplacementMap feDistantLight
+	feDropShadow feFlood feFuncA feFuncB feFuncG feFuncR feGaussianBlur feImage feMerge feMergeNode feMorphology feOffset fePointLight
+	feSpecularLighting feSpotLight feTile feTurbulence
+	font font-face font-face-src font-face-name font-face-uri font-face-format glyph missing-glyph hkern vkern
+	altGlyph altGlyphDef altGlyphItem glyphRef
+	animate animateColor animateMotion animateTransform mpath set
+	flowRoot flowRegion flowRegionExclude flowDiv flowPara flowSpan flowLine
+	meshgradient meshrow meshpatch hatch hatchpath solidColor solidcolor`)
+
+// svgNode is an element with its content.
+type svgNode struct {
+	XMLName    xml.Name
+	Attributes []xml.Attr `xml:",any,attr"`
+	Text       string     `xml:",chardata"`
+	Children   []svgNode  `xml:",any"`
+}
+
+// attribute returns the value of an attribute without a namespace.
+func (n *svgNode) attribute(name string) string {
+	for _, a := range n.Attributes {
+		if a.Name == (xml.Name{Local: name}) {
+			return a.Value
+		}
+	}
+	return ""
+}
+
+// entity is one of the abbreviations that Illustrator declares for namespaces. They are short, so a file cannot grow much by them.
+var entity = regexp.MustCompile(`<!ENTITY\s+(\w+)\s+"([^"&<]{0,200})"`)
+
+// svgDocument is an XML document that is being read.
+type svgDocument struct {
+	*xml.Decoder
+	problem error // with what is outside of the root element
+}
+
+// openSVG reads an XML document up to the start of its root element.
+func openSVG(file string) (xml.StartElement, *svgDocument, error) {
+	document := &svgDocument{Decoder: xml.NewDecoder(strings.NewReader(file))}
+	document.Entity = make(map[string]string)
+	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // only ASCII is looked at
+		return charmap.ISO8859_1.NewDecoder().Reader(in), nil
+	}
+	root, err := document.nextElement()
+	return root, document, err
+}
+
+// nextElement reads what precedes or follows the root element.
+func (d *svgDocument) nextElement() (xml.StartElement, error) {
+	for {
+		token, err := d.Token()
+		switch token := token.(type) {
+		case nil:
+			return xml.StartElement{}, err
+		case xml.StartElement:
+			return token, nil
+		case xml.ProcInst:
+			if token.Target == "xml-stylesheet" {
+				d.problem = errExternal
+			}
+		case xml.Directive:
+			declarations := string(token)
+			for _, declared := range entity.FindAllStringSubmatch(declarations, -1) {
+				d.Entity[declared[1]] = declared[2]
+			}
+			// A browser would apply other declarations too, and so see another document than the one that was checked.
+			if strings.Count(declarations, "<!ENTITY") > len(d.Entity) || strings.Contains(declarations, "<!ATTLIST") {
+				d.problem = unsupported("DOCTYPE")
+			}
+		}
+	}
+}
+
+// checkSVG accepts a drawing that has only known elements, and needs no other file.
+func checkSVG(file string) error {
+	start, document, err := openSVG(file)
+	var root svgNode
+	if err != nil || document.DecodeElement(&root, &start) != nil {
+		return errDamaged
+	}
+	if _, err := document.nextElement(); err != io.EOF {
+		return errDamaged
+	}
+	if document.problem != nil {
+		return document.problem
+	}
+	return root.check(false)
+}
+
+// check checks an element and its content. Editors keep their own data in other namespaces and in metadata; browsers ignore it.
+func (n *svgNode) check(inMetadata bool) error {
+	name, space := n.XMLName.Local, n.XMLName.Space
+	switch {
+	case name == "svg" && space != svgSpace:
+		return wrong("logo", "needs xmlns=%q in its svg element", svgSpace)
+	case name == "script":
+		return errScript
+	case name == "foreignObject" && n.isFigmaEffect():
+		if err := n.Children[0].checkAttributes(); err != nil {
+			return err
+		}
+		return n.checkAttributes()
+	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorSpace: // Only Illustrator reads this.
+	case name == "foreignObject", space == htmlSpace, space == mathSpace, space == svgSpace && !inMetadata && !slices.Contains(svgElements, name):
+		return unsupported(name)
+	case name == "style" && loadsFile(n.Text):
+		return errExternal
+	}
+	if err := n.checkAttributes(); err != nil {
+		return err
+	}
+	for i := range n.Children {
+		if err := n.Children[i].check(inMetadata || name == "metadata"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isFigmaEffect reports whether an element has only the empty div with which Figma draws a background blur or an angular gradient.
+func (n *svgNode) isFigmaEffect() bool {
+	if len(n.Children) != 1 {
+		return false
+	}
+	div := &n.Children[0]
+	style := div.attribute("style")
+	return div.XMLName == xml.Name{Space: htmlSpace, Local: "div"} && len(div.Children) == 0 && strings.TrimSpace(n.Text+div.Text) == "" &&
+		(strings.HasPrefix(style, "backdrop-filter:") || strings.HasPrefix(style, "background:conic-gradient("))
+}
+
+func (n *svgNode) checkAttributes() error {
+	for _, a := range n.Attributes {
+		name, value := a.Name.Local, strings.TrimSpace(a.Value)
+		animated := ""
+		if name == "attributeName" {
+			animated = value[strings.LastIndexByte(value, ':')+1:]
+		}
+		switch {
+		case name == "href" && !strings.HasPrefix(value, "#") && !strings.HasPrefix(value, "data:image/"), animated == "href":
+			return errExternal
+		case a.Name.Space != "", name == "id", strings.HasPrefix(name, "data-"), strings.HasPrefix(name, "aria-"):
+		case n.XMLName.Space != svgSpace && strings.Contains(name, "_"): // such as only_selected, of Inkscape's path effects
+		case strings.HasPrefix(name, "on"), strings.HasPrefix(animated, "on"):
+			return errScript
+		case loadsFile(value):
+			return errExternal
+		}
+	}
+	return nil
+}
+
+var (
+	cssEscape    = regexp.MustCompile(`\\(?:[0-9a-fA-F]{1,6}\s?|.)`)
+	cssNamespace = regexp.MustCompile(`@namespace\s+(?:\w+\s+)?url\(["']?http://www\.w3\.org/`)
+	cssLocalURL  = regexp.MustCompile(`url\(\s*["']?\s*(?:#|data:)`)
+	cssLoad      = regexp.MustCompile(`@import|(?:url|src|image|image-set)\(`)
+)
+
+// loadsFile reports whether a style sheet or a value refers to anything but a part of the drawing, or embedded data.
+func loadsFile(css string) bool {
+	css = strings.ToLower(cssEscape.ReplaceAllStringFunc(css, func(escape string) string {
+		if code, err := strconv.ParseInt(strings.TrimSpace(escape[1:]), 16, 32); err == nil {
+			return string(rune(code))
+		}
+		return escape[1:]
+	}))
+	return cssLoad.MatchString(cssLocalURL.ReplaceAllString(cssNamespace.ReplaceAllString(css, " "), " "))
+}

@@ -1,0 +1,71 @@
+package scim_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/scim"
+)
+
+const unknownPath = `{"op":"replace","path":"noSuchAttribute[","value":"x"}`
+
+func TestSyncLog_marksFailedDeactivations(t *testing.T) {
+	w := logged(t)
+	anna, left := w.create(t, scim.Users, user("anna")), w.create(t, scim.Users, user("left"))
+	const deactivate = `{"op":"replace","path":"active","value":false}`
+	w.patch(t, scim.Users, left, deactivate)
+	check := func(request string, want bool) {
+		t.Helper()
+		rows := w.rows(t)
+		row := rows[len(rows)-1]
+		if !row.Failed() || row.FailedDeactivation() != want || want && (row.Name != "anna" || string(row.ID) != anna) {
+			t.Errorf("%s: %+v, want a failed deactivation: %v", request, row, want)
+		}
+	}
+	for _, c := range []struct {
+		id, operation string
+		want          bool
+	}{
+		{anna, deactivate, true},
+		{anna, `{"op":"replace","path":"active","value":true}`, false},
+		{anna, `{"op":"Replace","path":"Active","value":"False"}`, true},
+		{anna, `{"op":"replace","path":"emails","value":[{"value":"a@acme.example","active":false}]}`, false},
+		{anna, `{"op":"replace","value":{"active":false}}`, true},
+		{left, deactivate, false},
+		{anna, `{"op":"add","path":"` + userURN + `:active","value":[{"value":"false"}]}`, true},
+		{"nobody", deactivate, false},
+	} {
+		_, _ = w.tryPatch(scim.Users, c.id, c.operation+","+unknownPath, scim.Conditions{})
+		check(c.operation, c.want)
+	}
+	_, _ = w.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN), scim.Conditions{})
+	check("PUT with a name that is taken", true)
+	_, _ = w.replace(scim.Users, anna, user("left"), scim.Conditions{})
+	check("PUT without active", false)
+	_, _ = w.Delete(t.Context(), w.actor, scim.Users, anna, scim.Conditions{IfMatch: `W/"999"`})
+	check("DELETE of another version", true)
+	w.bulk(t, fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
+	if rows := w.rows(t); rows[len(rows)-1].Method != directory.SyncPatch {
+		t.Errorf("the last entry is not of the bulk request: %+v", rows[len(rows)-1])
+	}
+	check("Bulk", true)
+}
+
+func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
+	w := logged(t)
+	w.ledger.Stop(time.Now())
+	anna := w.create(t, scim.Users, user("anna"))
+	for i := range 100 {
+		operations := unknownPath
+		if i == 50 {
+			operations += `,{"op":"replace","path":"active","value":false}`
+		}
+		_, _ = w.tryPatch(scim.Users, anna, operations, scim.Conditions{})
+	}
+	if !slices.ContainsFunc(w.rows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
+		t.Error("the failed deactivation was only counted")
+	}
+}
