@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/net/publicsuffix"
+
 	"domicile/console/importer"
 	"domicile/console/ledger"
 	"domicile/fsm/command"
@@ -71,28 +73,40 @@ func (s *Service) importOrganization(ctx context.Context, at api.At, in *api.Imp
 	if err := directory.ValidateReferenceID(in.ReferenceID); err != nil {
 		return err
 	}
-	switch meant := organizationsMeant(view, in); {
-	case len(meant) > 1:
-		return directory.Errorf(directory.KindConflict, "", "%q may mean %s or %s: name the organization by its id", in.KnownAs, meant[0].Slug, meant[1].Slug)
-	case len(meant) == 1:
-		row.ID, at.Organization = string(meant[0].ID), string(meant[0].ID)
-		if moving := view.Move(meant[0].ID).Refusal(); moving != nil {
+	switch found, by, err := importer.Organization(view, in); {
+	case err != nil:
+		return err
+	case found != nil:
+		row.ID, at.Organization, row.Match = string(found.ID), string(found.ID), &api.ImportMatch{Slug: found.Slug, By: by}
+		if moving := view.Move(found.ID).Refusal(); moving != nil {
 			return moving
 		}
-		if in.ReferenceID == "" || meant[0].ReferenceID != "" {
+		if in.ReferenceID == "" || found.ReferenceID != "" {
 			return nil
 		}
-		next := *meant[0]
+		next := *found
 		next.ReferenceID = in.ReferenceID
 		return s.putOrganization(ctx, at, &next)
 	case in.New == nil:
 		return directory.Errorf(directory.KindNotFound, "", "there is no such organization")
 	}
 	made, err := s.createOrganization(ctx, at, api.NewOrganization{Slug: in.New.Slug, OrganizationFields: api.OrganizationFields{
-		Name: in.New.Name, Domains: in.New.Domains, Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
+		Name: in.New.Name, Domains: ownableDomains(in.New.Domains, row), Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
 	}})
 	row.Outcome, row.ID = api.ImportCreated, made.ID
 	return err
+}
+
+// ownableDomains leaves out the domains of public mail services, with a note. An imported domain counts as verified.
+func ownableDomains(domains []string, row *api.ImportOutcome) []string {
+	return slices.DeleteFunc(slices.Clone(domains), func(domain string) bool {
+		own, _ := publicsuffix.EffectiveTLDPlusOne(foldDomain(domain))
+		public := slices.Contains(freeMail, own)
+		if public {
+			row.Notes = append(row.Notes, "without the domain "+domain+": it belongs to a mail service that is open to everybody")
+		}
+		return public
+	})
 }
 
 func (s *Service) putOrganization(ctx context.Context, at api.At, next *directory.Organization) error {
@@ -100,28 +114,6 @@ func (s *Service) putOrganization(ctx context.Context, at api.At, next *director
 		ExpectVersion: next.Version, OrganizationFields: command.OrganizationFields(next.OrganizationFields),
 	})
 	return err
-}
-
-// organizationsMeant lists those that an import may mean. A name counts only where no id or slug fits.
-func organizationsMeant(view *state.View, in *api.ImportOrganization) []*directory.Organization {
-	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
-		return []*directory.Organization{o.Record()}
-	}
-	var exact, named []*directory.Organization
-	key := directory.Fold(in.KnownAs)
-	for o := range view.Organizations() {
-		switch org := o.Record(); {
-		case key == "" || in.ReferenceID != "" && org.ReferenceID != "":
-		case slices.Contains([]string{string(org.ID), org.Slug}, key) || org.ReferenceID == in.KnownAs:
-			exact = append(exact, org)
-		case directory.Fold(org.Name) == key:
-			named = append(named, org)
-		}
-	}
-	if len(exact) > 0 {
-		return exact
-	}
-	return named
 }
 
 func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewConnection, row *api.ImportOutcome) error {
@@ -136,9 +128,15 @@ func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewCon
 	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
 		return directory.Errorf(directory.KindInvalid, "client_secret", "its client secret is masked or missing: create the connection yourself, and import again")
 	}
+	domains := ownableDomains(in.Domains, row)
+	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime { // Without domains it would admit people of all of them.
+		in.JustInTime = false
+		row.Notes = append(row.Notes, "just_in_time is off: none of the connection's domains was imported")
+	}
+	in.Domains = domains
 	made, err := s.putConnection(ctx, at, in)
 	row.Outcome, row.ID = api.ImportCreated, made.ID
-	row.Notes = []string{"it has a new redirect URI, which must be registered at the provider: see domicile connection get"}
+	row.Notes = append(row.Notes, "it has a new redirect URI, which must be registered at the provider: see domicile connection get")
 	return err
 }
 

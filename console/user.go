@@ -32,6 +32,7 @@ func showUser(at api.At, o *state.Organization, u *directory.User) api.User {
 		ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName, Emails: u.Emails, ExternalID: u.ExternalID, Active: u.Active,
 		Source: sources[u.Source], Created: u.Created.UTC(), Modified: u.Modified.UTC(),
 		ReferenceID: o.ReferenceID(directory.OfUser, string(u.ID)), Attributes: o.Record().Disclose(u, at.Attributes),
+		EmailUnverified: u.EmailUnverified,
 	}
 	if imported, ok := o.Imported(u.ID); ok {
 		shown.SCIMID = imported.SCIMID

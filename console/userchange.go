@@ -68,6 +68,12 @@ func (s *Service) changeOf(o *state.Organization, at api.At, u *directory.User, 
 	if name != u.DisplayName {
 		next.Attributes = directory.WithDisplayName(next.Attributes, name)
 	}
+	if chosen.Active != nil && *chosen.Active != u.Active {
+		if err := s.mayChangeState(o, at, u, moves); err != nil {
+			return nil, err
+		}
+		next.Active, next.Attributes = *chosen.Active, directory.WithActive(next.Attributes, *chosen.Active)
+	}
 	if !moves {
 		return &command.ReplaceUser{ID: u.ID, ExpectVersion: u.Version, UserFields: next}, nil
 	}

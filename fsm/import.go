@@ -74,9 +74,13 @@ func (tx *applying) importable(o *state.Organization, p *command.CreateUser) *di
 
 // noteImported keeps that a new user came by an import.
 func (tx *applying) noteImported(o *state.Organization, user *directory.User) {
-	state.Imports.Put(o, &directory.Imported{
+	imported := &directory.Imported{
 		Organization: tx.organizationID, ID: directory.ResourceID(strings.Clone(string(user.ID))), Waits: user.Source != directory.SourceSCIM,
-	})
+	}
+	if user.EmailUnverified {
+		imported.UnverifiedEmail = strings.Clone(user.Email())
+	}
+	state.Imports.Put(o, imported)
 }
 
 // endWaiting keeps the identity provider from claiming an imported person again after they are converted to manual management.
@@ -123,7 +127,7 @@ func putLink(tx *applying, o *state.Organization, p *command.PutLink) (command.R
 	if user, ok := o.User(p.User); !ok || user.Source == directory.SourceRoot {
 		return command.Result{}, missing("user", p.User)
 	}
-	linked, refusal := tie(tx, o, &directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User})
+	linked, refusal := tie(tx, o, &directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified})
 	if !linked {
 		return command.Result{}, refusal
 	}

@@ -113,6 +113,10 @@ func (tx *applying) convert(o *state.Organization, ids []directory.ResourceID, t
 			tx.handOver(o, user)
 			o.EndRestoredFrom(0, user.Number) // they are among what was handed over
 		}
+		if to == directory.SourceSCIM {
+			tx.dropUnverifiedLinks(o, user)
+			next.EmailUnverified = false
+		}
 		o.PutUser(user, &next)
 		if next.Source == directory.SourceSCIM {
 			tx.handBack(o, &next)

@@ -124,7 +124,7 @@ func retell(tx *applying, old, next *directory.Organization) {
 	}
 	o, _ := tx.state.Write(next.ID)
 	for user := range o.AllUsers() {
-		if disclosure || old.Verifies(user.Email()) != next.Verifies(user.Email()) || anyCopy && disclosedDifferently(user, old, next) {
+		if disclosure || old.Verifies(user) != next.Verifies(user) || anyCopy && disclosedDifferently(user, old, next) {
 			o.Retell(user)
 		}
 	}

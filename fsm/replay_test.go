@@ -106,6 +106,7 @@ var replays = []replay{
 		"raise_level_10", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "move_user",
 		"append_sync_log", "delete_user_2", "erase_user",
 	}},
+	{"replay_10_unverified", false, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }

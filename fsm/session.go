@@ -79,7 +79,7 @@ func tie(tx *applying, o *state.Organization, p *directory.Link) (bool, *directo
 		}
 	}
 	state.Links.Put(o, &directory.Link{
-		Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User, Created: tx.now,
+		Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User, Created: tx.now, Unverified: p.Unverified,
 	})
 	return true, nil
 }

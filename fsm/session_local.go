@@ -33,6 +33,7 @@ func openLocalSession(tx *applying, o *state.Organization, p *command.OpenLocalS
 			return command.Result{}, refusal
 		}
 	}
+	user = tx.verifyByMailbox(o, user)
 	if used != nil {
 		tx.state.PutCredentials(o, used)
 	}

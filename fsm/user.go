@@ -38,6 +38,7 @@ func createUser(tx *applying, o *state.Organization, p *command.CreateUser) (com
 		return command.Result{}, refusal
 	}
 	user.Number = o.NextNumber()
+	user.EmailUnverified = p.EmailUnverified
 	for _, old := range yielding {
 		tx.yield(o, old, user)
 	}
@@ -103,6 +104,10 @@ func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (c
 		tx.tell("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
 	}
 	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
+	if p.VerifyEmail {
+		trustLinks(o, p.ID)
+	}
+	next.EmailUnverified = !p.VerifyEmail && unverifiedAt(o, old, next.Email())
 	if sameUser(old, next) && !adopted {
 		tx.subject = userSubject(old, p.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
@@ -135,6 +140,7 @@ func moveUser(tx *applying, o *state.Organization, p *command.MoveUser) (command
 	if refusal := tx.reserveRootAddress(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
+	next.EmailUnverified = unverifiedAt(o, old, next.Email())
 	o.PutUser(old, next)
 	tx.forgetName(o, old)
 	tx.state.DeleteSessionsOf(o, old.Number, nil) // the address before may be a stranger's
@@ -241,5 +247,5 @@ func userRecord(tx *applying, id directory.ResourceID, f *command.UserFields) *d
 func sameUser(a, b *directory.User) bool {
 	return a.Active == b.Active && a.UserName == b.UserName && a.UserNameKey == b.UserNameKey &&
 		a.ExternalID == b.ExternalID && a.DisplayName == b.DisplayName && a.Attributes == b.Attributes &&
-		slices.Equal(a.Emails, b.Emails)
+		slices.Equal(a.Emails, b.Emails) && a.EmailUnverified == b.EmailUnverified
 }

@@ -109,6 +109,9 @@ func byName(o *state.Organization, connection *directory.Connection, id *identit
 			continue
 		}
 		user, ok := o.UserByName(key)
+		if ok && user.EmailUnverified && key == user.Email() {
+			continue
+		}
 		// Folding is for letter case. Names beyond ASCII must be the same, or "ſ" would pass for "s".
 		if ok && user.Source == directory.SourceSCIM && (directory.IsASCII(name) && directory.IsASCII(user.UserName) || name == user.UserName) {
 			return user, true
@@ -131,11 +134,11 @@ func byEmail(o *state.Organization, connection *directory.Connection, id *identi
 }
 
 // claimable reports whether an identity may become the user's by a matching name or address at all: anybody but the root
-// user, who signs in by other means.
+// user, who signs in by other means, and a user whose address was imported as unverified.
 func claimable(user *directory.User) bool {
 	switch user.Source {
 	case directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT:
-		return true
+		return !user.EmailUnverified
 	default:
 		return false
 	}

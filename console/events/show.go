@@ -86,7 +86,7 @@ func showUser(o *state.Organization, row *directory.EventRow, attributes []strin
 		if o != nil {
 			phone := directory.PhoneNumberOf(u, cmp.Or(row.Phone, new(directory.Phone)), o.Record().Phone)
 			shown.Phone, shown.Confirmed = phone.Number, phone.Confirmed
-			shown.Verified, shown.Attributes = new(o.Record().Verifies(u.Email())), o.Record().Disclose(u, attributes)
+			shown.Verified, shown.Attributes = new(o.Record().Verifies(u)), o.Record().Disclose(u, attributes)
 		}
 		shown.Active, shown.Source, shown.Created, shown.Modified = &u.Active, sources[u.Source], &created, &modified
 	}

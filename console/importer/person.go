@@ -18,6 +18,21 @@ type arrival struct {
 	command.UserFields // zero where the row has no resource
 }
 
+// unverified reports whether the source marks the row's address as unverified.
+func (a *arrival) unverified() bool { return a.EmailUnverified != nil && *a.EmailUnverified }
+
+// verified reports whether the source states that it has verified this user's address.
+func (a *arrival) verified(user *directory.User) bool {
+	return a.EmailUnverified != nil && !*a.EmailUnverified && a.email() == user.Email() && a.UserName != ""
+}
+
+func (a *arrival) email() string {
+	if len(a.Emails) == 0 {
+		return ""
+	}
+	return a.Emails[0]
+}
+
 func (p *Part) person(in *api.ImportPerson, row *api.ImportOutcome) error {
 	a := &arrival{ImportPerson: in}
 	if len(in.Resource) > 0 {
@@ -33,6 +48,9 @@ func (p *Part) person(in *api.ImportPerson, row *api.ImportOutcome) error {
 		row.Outcome = api.ImportCreated
 		user, err = p.create(a)
 	}
+	if err == nil && user.EmailUnverified && a.verified(user) && !p.takesOver(user, a) {
+		user, err = p.replace(user, &command.ReplaceUser{UserFields: fieldsOf(user), VerifyEmail: true})
+	}
 	if err == nil && in.SCIMID != "" {
 		user, err = p.handOver(user, a)
 	}
@@ -46,11 +64,11 @@ func (p *Part) person(in *api.ImportPerson, row *api.ImportOutcome) error {
 	compare(user, a, row)
 	p.join(user, in.In, row)
 	p.giveRoles(user, in.Roles, row)
-	p.link(user, in.Accounts, row)
+	p.link(user, a, row)
 	return nil
 }
 
-// find returns the existing user for a row, by one of its ids, else by name or address; nil if there is none.
+// find returns the existing user for a row, by one of its ids, else by address; nil if there is none.
 func (p *Part) find(a *arrival) (*directory.User, error) {
 	o := p.now()
 	provisioned, _ := o.BySCIMID(false, a.SCIMID)
@@ -66,22 +84,11 @@ func (p *Part) find(a *arrival) (*directory.User, error) {
 	if p.Draft.view.ErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID, append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
 		return nil, refuse("somebody with this id or address was deleted here, and erased; if this is another person, invite them")
 	}
-	if user, ok := o.UserByName(a.UserNameKey); ok || len(a.Emails) == 0 {
-		return user, nil
+	user, err := p.byAddress(a)
+	if user == nil || err != nil {
+		return nil, err
 	}
-	// An identity provider may have several users with one address.
-	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(a.Emails[0])), func(u *directory.User) bool {
-		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) || u.Email() != a.Emails[0]
-	})
-	switch {
-	case len(users) > 1:
-		return nil, refuse("several people here have this address")
-	case len(users) == 1:
-		return users[0], nil
-	case a.SCIMID == "" && p.deleted[a.Emails[0]]:
-		return nil, refuse("somebody with this address was deleted here")
-	}
-	return nil, nil
+	return user, p.mayMatch(user, a)
 }
 
 // agrees refuses a row with one person's id and another one's name or address: it is unclear who should get its roles.
@@ -127,19 +134,17 @@ func (p *Part) newID(a *arrival) directory.ResourceID {
 
 func (p *Part) create(a *arrival) (*directory.User, error) {
 	o := p.now()
-	made := &command.CreateUser{ID: p.newID(a), Source: directory.SourceInvited, UserFields: a.UserFields}
-	linked := slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool {
-		_, there := Connection(o, account.Issuer, account.ClientID)
-		return there || p.dryRun // an earlier request of the dry run has not made the connection
-	})
+	made := &command.CreateUser{ID: p.newID(a), Source: directory.SourceInvited, UserFields: a.UserFields, EmailUnverified: a.unverified()}
 	switch {
 	case a.UserName == "":
 		return nil, refuse("the person has no e-mail address, and nobody with this id is here")
+	case a.unverified() && p.Draft.view.Level() < command.TenthLevel:
+		return nil, refuse("the address is unverified, which the region can record once all of its nodes run this release: import again then")
 	case a.SCIMID != "":
 		made.Source = directory.SourceSCIM
 	case o.Record().AccountKind(a.UserNameKey) != directory.AccountNone:
 		return nil, refuse("this is the root user's address, or a break-glass address")
-	case a.ProviderOnly && linked:
+	case a.ProviderOnly && len(a.Accounts) > 0, a.ProviderPending: // even if the connection is still missing
 		made.Source = directory.SourceJIT
 	case directory.EmailDomain(a.UserName) == "" || !slices.Equal(a.Emails, []string{a.UserNameKey}):
 		return nil, refuse("the person could not sign in: their user name must be their one e-mail address")
@@ -149,30 +154,25 @@ func (p *Part) create(a *arrival) (*directory.User, error) {
 	return user, err
 }
 
-// handOver hands a user over to the identity provider, with the id that the provider knows.
-func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, error) {
-	switch {
-	case user.Source == directory.SourceSCIM || p.now().SCIMID(user.ID) == a.SCIMID: // or an owner has taken them from it since
-	case user.Source == directory.SourceRoot:
-		return nil, refuse("this is the root user, whom SCIM never sees")
-	case a.UserName == "":
-		return nil, refuse("the person has no user name")
-	default:
-		if err := p.must(&command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: a.UserFields, Adopt: true}); err != nil {
-			return nil, err
-		}
-		user, _ = p.now().User(user.ID)
-	}
-	return user, p.identify(user.ID, a.SCIMID)
-}
-
 // compare reports differences between an existing person and their row that affect access.
 func compare(user *directory.User, a *arrival, row *api.ImportOutcome) {
 	if a.ID != "" && a.ID != string(user.ID) {
 		note(row, "applications get a new sub: the id is no UUID, another organization has it, or the person was here before")
 	}
-	if a.UserName != "" && user.Active && !a.Active {
-		note(row, "the person is active here, and stays so")
+	switch {
+	case a.UserName == "" || user.Active == a.Active:
+	case user.Active && user.Source == directory.SourceSCIM:
+		note(row, "the person is active here, and stays so: to end their access, deactivate them again at the identity provider")
+	case user.Active:
+		note(row, "the person is active here, and stays so: to end their access, run domicile user update --active false")
+	default:
+		note(row, "the person is inactive here, and stays so")
+	}
+	if a.unverified() && user.EmailUnverified && user.Email() != "" {
+		note(row, "the address is unverified, and does not count as verified here; "+trustHint)
+	}
+	if user.Source == directory.SourceInvited && (a.ProviderOnly && len(a.Accounts) > 0 || a.ProviderPending) {
+		note(row, "the person was here before, and can still sign in with a code by email: to prevent that, require single sign-on")
 	}
 	if len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
 		note(row, "the person has another address here, and keeps it")
@@ -215,17 +215,31 @@ func (p *Part) give(user *directory.User, grant command.Grant, row *api.ImportOu
 // maxSubject is that of OpenID Connect Core §2.
 const maxSubject = 255
 
-func (p *Part) link(user *directory.User, accounts []api.ImportAccount, row *api.ImportOutcome) {
-	for _, account := range accounts {
+func (p *Part) link(user *directory.User, a *arrival, row *api.ImportOutcome) {
+	for _, account := range a.Accounts {
 		switch connection, there := Connection(p.now(), account.Issuer, account.ClientID); {
 		case account.Subject == "" || len(account.Subject) > maxSubject:
 			note(row, "without a linked account: its subject must have 1 to %d characters", maxSubject)
+		case a.unverified() && !user.EmailUnverified && p.linked(user, account):
+			note(row, "an account with an unverified address is linked to %s: if it is not theirs, run domicile link delete", user.UserName)
+		case a.unverified() && !user.EmailUnverified: // This also keeps a second run from undoing a takeover.
+			note(row, "without a linked account: its address is unverified, and the person here may be somebody else; "+trustHint)
 		case there:
-			p.may(&command.PutLink{Connection: connection.ID, Subject: account.Subject, User: user.ID}, row, "a linked account")
+			p.may(&command.PutLink{Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: a.unverified()}, row, "a linked account")
 		case !p.dryRun:
 			note(row, "without a linked account: the organization has no such connection")
 		}
 	}
+}
+
+// linked reports whether an account is linked to the user.
+func (p *Part) linked(user *directory.User, account api.ImportAccount) bool {
+	connection, ok := Connection(p.now(), account.Issuer, account.ClientID)
+	if !ok {
+		return false
+	}
+	link, ok := p.now().Link(connection.ID, connection.Issuer, account.Subject)
+	return ok && link.User == user.ID
 }
 
 // Connection finds an organization's connection by client id and issuer, in any usual spelling of the issuer.

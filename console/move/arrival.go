@@ -130,7 +130,7 @@ func (s *Service) current(view *state.View, id directory.OrganizationID, x *inde
 func (s *Service) try(view *state.View, c command.Command) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {
-		return nil, err
+		return nil, explainClash(view, c, err)
 	}
 	o, _ := after.Organization(c.Organization)
 	if err := after.CheckOrganization(o); err != nil {

@@ -55,6 +55,7 @@ type PutLink struct {
 	Connection directory.ConnectionID
 	Subject    string
 	User       directory.ResourceID
+	Unverified bool // see directory.Link
 }
 
 func (*PutLink) Kind() Kind { return KindPutLink }
@@ -62,4 +63,5 @@ func (p *PutLink) fields(f wire.Fields) {
 	wire.Text(f, &p.Connection)
 	wire.Text(f, &p.Subject)
 	wire.Text(f, &p.User)
+	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&p.Unverified) })
 }

@@ -1,8 +1,16 @@
 package command_test
 
-import "domicile/fsm/command"
+import (
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
 
 // tenthLevelSamples need level 10, except for the command that raises it.
 var tenthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.TenthLevel},
+	&command.Import{Steps: []command.Payload{
+		&command.CreateUser{ID: "user-7", Source: directory.SourceJIT, UserFields: importedFields, EmailUnverified: true},
+		&command.PutLink{Connection: "connection-1", Subject: "subject-7", User: "user-7", Unverified: true},
+	}},
+	&command.Import{Steps: []command.Payload{&command.ReplaceUser{ID: "user-7", UserFields: importedFields, VerifyEmail: true}}},
 }

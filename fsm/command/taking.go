@@ -9,8 +9,10 @@ func (c *Command) TakesAway() bool { return table[c.Payload.Kind()].takes(c.Payl
 func always(Payload) bool { return true }
 func never(Payload) bool  { return false }
 
-func deactivates(p Payload) bool { return !p.(*ReplaceUser).Active }
-func turnsOff(p Payload) bool    { return p.(*StepProvisioning).To == directory.SCIMOff }
+// deactivates includes a takeover, which may end links and their sessions.
+func deactivates(p Payload) bool { return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt }
+
+func turnsOff(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }
 
 func removesMembers(p Payload) bool {
 	update := p.(*UpdateGroup)

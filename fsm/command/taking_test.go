@@ -44,6 +44,7 @@ func TestCommand_TakesAway(t *testing.T) {
 		want    bool
 	}{
 		{"a deactivated user", &command.ReplaceUser{}, true},
+		{"a user who is taken over", &command.ReplaceUser{UserFields: command.UserFields{Active: true}, Adopt: true}, true},
 		{"a renamed user", &command.ReplaceUser{UserFields: command.UserFields{Active: true}}, false},
 		{"a member more", &command.UpdateGroup{Mode: command.MembersDelta, Add: []directory.ResourceID{"a"}}, false},
 		{"a member less", &command.UpdateGroup{Mode: command.MembersDelta, Remove: []directory.ResourceID{"a"}}, true},

@@ -238,4 +238,5 @@ type Link struct {
 	Subject    string
 	User       ResourceID
 	Created    Time
+	Unverified bool // it was imported with an unverified address, so the account may be a stranger's
 }

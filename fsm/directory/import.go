@@ -15,6 +15,8 @@ type Imported struct {
 	SCIMID string
 	// Waits says that the person becomes the identity provider's when it creates a user with their address.
 	Waits bool
+	// UnverifiedEmail is the address that the source had not verified. It is empty if there is none, or if it was verified since.
+	UnverifiedEmail string
 }
 
 // SCIMPath is the base path at which an organization's identity provider called the service that it had before.

@@ -49,6 +49,20 @@ func WithDisplayName(attributes, name string) string {
 	return attributes
 }
 
+// WithActive returns a canonical SCIM document of a user with another value of active.
+func WithActive(attributes string, active bool) string {
+	from, to := ":true", ":false"
+	if active {
+		from, to = to, from
+	}
+	for text, end := range outerTexts(attributes) {
+		if text == `"active"` && strings.HasPrefix(attributes[end:], from) {
+			return attributes[:end] + to + attributes[end+len(from):]
+		}
+	}
+	return attributes
+}
+
 // WithEmail returns a canonical SCIM document of a user with one e-mail address, in place of all that it has.
 func WithEmail(attributes, address string) string {
 	emails := `"emails":[{"value":` + quote(address) + `,"type":"work","primary":true}]`

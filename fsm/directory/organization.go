@@ -159,10 +159,11 @@ const DefaultPrincipal = "SCIM provisioning"
 // PrincipalName returns what lists and logs call the organization's SCIM connection.
 func (o *Organization) PrincipalName() string { return cmp.Or(o.Principal, DefaultPrincipal) }
 
-// Verifies reports whether a folded address is in one of the organization's domains: only then does its word for the address count.
-func (o *Organization) Verifies(address string) bool {
-	_, domain, _ := strings.Cut(address, "@")
-	return slices.Contains(o.Domains, domain)
+// Verifies reports whether a user's primary address counts as verified: it is in one of the organization's domains, and was not imported
+// as unverified.
+func (o *Organization) Verifies(u *User) bool {
+	_, domain, _ := strings.Cut(u.Email(), "@")
+	return !u.EmailUnverified && slices.Contains(o.Domains, domain)
 }
 
 // AccountKind says what a folded address is to the organization, invited people apart.

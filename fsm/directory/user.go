@@ -28,10 +28,13 @@ func (s Source) Valid() bool { return s >= SourceSCIM && s <= SourceJIT }
 
 // User is one person in one organization, as the ledger keeps it. Records are immutable: a change makes a new one.
 type User struct {
-	ID          ResourceID
-	Number      Number
-	Source      Source
-	Active      bool
+	ID     ResourceID
+	Number Number
+	Source Source
+	Active bool
+	// EmailUnverified means that the service from which the user was imported had not verified the primary address.
+	EmailUnverified bool
+
 	UserName    string // as given (RFC 7643 §4.1.1)
 	UserNameKey string // Fold(UserName), unique in the organization
 	ExternalID  string // the IdP's own id, case-exact, not unique by decree (RFC 7643 §3.1)

@@ -96,4 +96,5 @@ func Link(f wire.Fields, l *directory.Link) {
 	wire.Text(f, &l.Subject)
 	wire.Text(f, &l.User)
 	wire.Int(f, &l.Created)
+	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&l.Unverified) })
 }

@@ -11,6 +11,7 @@ func Imported(f wire.Fields, i *directory.Imported) {
 	f.Bool(&i.Group)
 	wire.Text(f, &i.SCIMID)
 	f.Bool(&i.Waits)
+	f.Later(wire.TenthLevel, func(f wire.Fields) { wire.Text(f, &i.UnverifiedEmail) })
 }
 
 func SCIMPath(f wire.Fields, p *directory.SCIMPath) { wire.Text(f, &p.Path) }

@@ -86,14 +86,19 @@ func EventRow(f wire.Fields, row *directory.EventRow) {
 	wire.Uint(f, &row.Number)
 	wire.Text(f, &row.ID)
 	wire.Text(f, &row.Name)
-	wire.Optional(f, &row.User, func(u *directory.User, f wire.Fields) { User(f, u) })
+	wire.Optional(f, &row.User, func(u *directory.User, f wire.Fields) { inlineUser(f, u) })
 	wire.Text(f, &row.Role)
 	wire.Texts(f, &row.Roles)
 	wire.Steps(f, &row.People)
 	wire.Text(f, &row.Organization)
 	f.Bool(&row.Suspended)
 	wire.Optional(f, &row.Phone, func(p *directory.Phone, f wire.Fields) { Phone(f, p) })
-	f.Later(wire.EighthLevel, func(f wire.Fields) { wire.Text(f, &row.Reference) })
+	f.Later(wire.EighthLevel, func(f wire.Fields) {
+		wire.Text(f, &row.Reference)
+		if row.User != nil {
+			f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&row.User.EmailUnverified) })
+		}
+	})
 }
 
 func EventPosition(f wire.Fields, p *directory.EventPosition) {

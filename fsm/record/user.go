@@ -12,6 +12,12 @@ func RootMove(f wire.Fields, m *directory.RootMove) {
 }
 
 func User(f wire.Fields, u *directory.User) {
+	inlineUser(f, u)
+	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&u.EmailUnverified) })
+}
+
+// inlineUser carries the fields of the first release. Other fields follow them in an EventRow, so nothing can be appended here.
+func inlineUser(f wire.Fields, u *directory.User) {
 	wire.Text(f, &u.ID)
 	wire.Uint(f, &u.Number)
 	wire.Uint(f, &u.Source)

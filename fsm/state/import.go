@@ -1,6 +1,7 @@
 package state
 
 import (
+	"iter"
 	"slices"
 
 	"domicile/fsm/directory"
@@ -42,6 +43,18 @@ func (t *tables) ImportedAnywhere(id directory.ResourceID) bool {
 	_, ok := Imports.by(t, importsOfRegion).Get(&directory.Imported{ID: id})
 	return ok
 }
+
+// ImportedInto returns the organization into which a user or group was imported with this id.
+func (v *View) ImportedInto(id directory.ResourceID) (*Organization, bool) {
+	imported, ok := Imports.by(v, importsOfRegion).Get(&directory.Imported{ID: id})
+	if !ok {
+		return nil, false
+	}
+	return v.Organization(imported.Organization)
+}
+
+// AllImported iterates over the records of the organization's imported users and groups.
+func (o *Organization) AllImported() iter.Seq[*directory.Imported] { return Imports.all(o) }
 
 // Imported finds what is kept of a user or group that came from another service.
 func (o *Organization) Imported(id directory.ResourceID) (*directory.Imported, bool) {

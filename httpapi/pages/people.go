@@ -19,6 +19,7 @@ var peoplePages = []Page{
 	}},
 	{Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, For: api.Do.GetUser, Show: person, Acts: map[string]Act{
 		"save":     submit(api.Do.UpdateUser, Done{Text: "The person was updated."}),
+		"activate": submit(api.Do.UpdateUser, Done{Text: "The person was activated."}),
 		"reinvite": submit(api.Do.SendInvitation, Done{Text: "The invitation was sent again."}),
 		"give":     ownersOnlyIfSure(giveRole),
 		"take":     press(api.Do.TakeRole, Done{Text: "The role was removed."}, "role"),
@@ -170,6 +171,7 @@ type onePerson struct {
 	Roles    []string            // that can be given
 	Sessions []api.PersonSession // empty also for those who may not see them
 	Lack     *lack               // nil: nobody asked
+	IsOwner  bool                // the visitor
 }
 
 // Locked reports whether only the identity provider can change the person.
@@ -183,7 +185,7 @@ func person(v *Visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := onePerson{UserWithGroups: user}
+	shown := onePerson{UserWithGroups: user, IsOwner: v.Caller.Authority.May(api.Owner)}
 	if shown.Roles, err = v.roles(); err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ type Event struct {
 	Log          *EventLog        `json:"log,omitempty" doc:"With audit.… and sign-in.…: the row of the log."`
 	Name         string           `json:"name,omitempty" doc:"With organization.…: what it is called."`
 	Slug         string           `json:"slug,omitempty" doc:"With organization.created and .updated: its short name now."`
-	Domains      []string         `json:"domains,omitempty" doc:"With organization.created and .updated: its verified domains now."`
+	Domains      []string         `json:"domains,omitempty" doc:"With organization.created and .updated: its verified domains now, and was not imported as unverified."`
 	Suspended    bool             `json:"suspended,omitempty" doc:"With organization.…: the operator has suspended it, and nobody of it may use an application."`
 	MovedTo      string           `json:"moved_to,omitempty" doc:"With organization.moved: the address of the cluster that has it now."`
 }

@@ -19,9 +19,10 @@ type ImportPart struct {
 
 // ImportOrganization says which organization is meant.
 type ImportOrganization struct {
-	_ struct{} `doc:"The organization is found by reference_id, or else by known_as."`
+	_ struct{} `doc:"The organization is found by reference_id, or else by known_as. It is refused if they identify different organizations."`
 
 	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"Its id, slug, reference id or name."`
+	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"known_as does not match a name, which owners choose."`
 	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"An organization that has none gets it."`
 	New         *ImportOrganizationNew `json:"new,omitempty"`
 }
@@ -54,6 +55,10 @@ type ImportPerson struct {
 	In           []ImportPlace   `json:"in,omitempty" is:"items=1000" doc:"The teams that the person is in."`
 	Accounts     []ImportAccount `json:"accounts,omitempty" is:"items=20"`
 	ProviderOnly bool            `json:"provider_only,omitempty" doc:"With one of the accounts, a new person signs in through the identity provider only, and needs no address."`
+
+	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Like provider_only, for a person whose identity provider has no connection here yet."`
+	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"true: the source has not verified the address, so it matches nobody and does not count as verified. false: it has, which also verifies the address of an earlier import. Not given: the source does not say, and a new person's address is trusted."`
+	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"An existing person who gets a scim_id gets no attributes from resource."`
 }
 
 // ImportPlace is a membership.
@@ -99,4 +104,14 @@ type ImportOutcome struct {
 	Outcome string   `json:"outcome" is:"enum=created|completed|unchanged|refused" doc:"completed: it was there, and got what it lacked."`
 	ID      string   `json:"id,omitempty" doc:"Its id here."`
 	Notes   []string `json:"notes,omitempty" doc:"Why it was refused, or what of it did not come."`
+
+	Match *ImportMatch `json:"match,omitempty"`
+}
+
+// ImportMatch identifies the existing organization that an import found.
+type ImportMatch struct {
+	_ struct{} `doc:"Given for an organization that existed."`
+
+	Slug string `json:"slug"`
+	By   string `json:"by" is:"enum=reference_id|id|slug|name" doc:"What matched."`
 }

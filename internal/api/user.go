@@ -11,7 +11,7 @@ type UserOperations struct {
 	SendInvitation    Operation[InvitationAgain, UserWithGroups]      `call:"POST /organizations/:id/users/:user/invitation" may:"administrator people:write" doc:"Send an invitation again" is:"refuses=409"`
 	ListUsers         Operation[UserQuery, Users]                     `call:"GET /organizations/:id/users" may:"administrator people:read" doc:"List an organization's users"`
 	GetUser           Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, also a deleted one that may be restored"`
-	UpdateUser        Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Change a user's name or e-mail address" is:"refuses=409" more:"Refused for users whom the identity provider manages, unless SCIM is off. An address that is somebody else's in the organization is refused."`
+	UpdateUser        Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Change a user's name, e-mail address or state" is:"refuses=409" more:"Refused for users whom the identity provider manages, unless SCIM is off. An address that is somebody else's in the organization is refused."`
 	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a user that was made by hand" is:"refuses=409" more:"The user may be restored as long as the organization's delete policy says, unless it is erased."`
 	ConvertUsers      Operation[UserConversion, UserConversionResult] `call:"POST /organizations/:id/users/convert" may:"administrator people:write" doc:"Hand users over to the IdP, or take them from it" is:"large" more:"All or none. The root user cannot be converted."`
 	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change every user name to the primary e-mail address" is:"refuses=409" more:"All or none: while names collide it is refused, and a dry run names the collisions. The root user keeps its name."`
@@ -56,6 +56,7 @@ type InvitationAgain struct {
 type UserChange struct {
 	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new e-mail address, by which the person signs in from then on" doc:"The address by which the person signs in. With another one the sessions end, what the old address signed in with is gone, and both addresses are mailed."`
 	DisplayName string `json:"display_name" is:"required length=200 text=name" flag:"name" usage:"what to call the person"`
+	Active      *bool  `json:"active,omitempty" flag:"active" usage:"true or false; for owners" doc:"For owners: whether the person has access. With false their sessions end. It cannot change together with the address."`
 }
 
 // User is a user of any source.
@@ -73,6 +74,8 @@ type User struct {
 	Modified    time.Time `json:"updated_at"`
 	Role        string    `json:"role,omitempty" label:"-" doc:"In lists: the highest of owner, administrator and member that the user has in the organization; none for who is deactivated."`
 	Roles       []string  `json:"roles,omitempty" label:"-" doc:"In lists: the roles of the region that the user has besides."`
+
+	EmailUnverified bool `json:"email_unverified,omitempty" label:"email unverified" doc:"The primary address was imported as unverified, and nobody has verified it since."`
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty" label:"-" doc:"Those on the list of the key that asks, by name."`
 	Invitation *Invitation                `json:"invitation,omitempty"`

@@ -25,6 +25,10 @@ type realm struct {
 	Organizations     []realmOrganization
 	IdentityProviders []realmProvider
 	Clients           []struct{ ClientID string }
+	Enabled           *bool
+
+	AuthenticationFlows  []realmFlow
+	FirstBrokerLoginFlow string // of providers that name none
 
 	file string
 }
@@ -32,11 +36,12 @@ type realm struct {
 type realmUser struct {
 	ID, Username, Email, FirstName, LastName string
 	Enabled                                  bool
-	ServiceAccountClientID                   string
+	EmailVerified                            *bool
+	ServiceAccountClientID, FederationLink   string
 	Attributes                               map[string]any // lists of texts; a single text in hand-written files
 	Credentials                              []struct{ Type string }
 	FederatedIdentities                      []struct{ IdentityProvider, UserID string }
-	Groups, RealmRoles                       []string
+	Groups, RealmRoles, RequiredActions      []string
 
 	where string
 }
@@ -44,17 +49,19 @@ type realmUser struct {
 type realmGroup struct {
 	ID, Name, Path string
 	SubGroups      []realmGroup
+	RealmRoles     []string
+	ClientRoles    map[string][]string
 }
 
 type realmOrganization struct {
 	ID, Name, Alias string
 	Enabled         *bool
-	Domains         []struct{ Name string }
+	Domains         []struct{ Name, IdentityProviderAlias string } // Since 26.8 a domain names its provider.
 	Members         []struct {
 		Username string
 		Groups   []string // ids
 	}
-	IdentityProviders []struct{ Alias string }
+	IdentityProviders []realmProviderLink
 	Groups            []realmGroup
 }
 
@@ -81,6 +88,8 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 	r.Users, r.FederatedUsers = append(r.Users, next.Users...), append(r.FederatedUsers, next.FederatedUsers...)
 	r.Groups, r.Organizations = append(r.Groups, next.Groups...), append(r.Organizations, next.Organizations...)
 	r.IdentityProviders, r.Clients = append(r.IdentityProviders, next.IdentityProviders...), append(r.Clients, next.Clients...)
+	r.AuthenticationFlows = append(r.AuthenticationFlows, next.AuthenticationFlows...)
+	r.Enabled, r.FirstBrokerLoginFlow = cmp.Or(r.Enabled, next.Enabled), cmp.Or(r.FirstBrokerLoginFlow, next.FirstBrokerLoginFlow)
 	return nil
 }
 
@@ -95,12 +104,14 @@ func (k keycloak) addTo(p *Plan) error {
 		return nil
 	case len(meant) != 1:
 		return fmt.Errorf("the export has the realms %s: choose one with --realm", strings.Join(names, ", "))
+	case k[meant[0]].Enabled != nil && !*k[meant[0]].Enabled:
+		return fmt.Errorf(`realm %s is disabled, so nobody could sign in: to import it, set its "enabled" to true in the file`, meant[0])
 	case len(k[meant[0]].Organizations) == 0 && p.options.Organization == "":
 		return fmt.Errorf("realm %s has no organizations: say with --organization where its people go", meant[0])
 	}
 	m := realmMove{
 		Plan: p, realm: k[meant[0]], memberships: make(map[string][]membership), accounts: make(map[*Organization]map[string]api.ImportAccount),
-		groups: make(map[string]realmGroup),
+		groups: make(map[string]realmGroup), shown: make(map[groupIn]bool), brokered: make(map[string]bool),
 	}
 	m.addAll()
 	return nil
@@ -113,6 +124,14 @@ type realmMove struct {
 	memberships map[string][]membership                        // by user name
 	accounts    map[*Organization]map[string]api.ImportAccount // without a subject, by the provider's alias
 	groups      map[string]realmGroup                          // of the realm, by path; the name is that of the team
+	shown       map[groupIn]bool                               // realm groups with a member who is in that organization only
+	brokered    map[string]bool                                // the aliases of providers that are not social ones
+}
+
+// groupIn is a realm group, by its path, in one organization.
+type groupIn struct {
+	path string
+	in   *Organization
 }
 
 // membership is a user's place in an organization, and in its own groups.
@@ -125,39 +144,81 @@ func (m *realmMove) addAll() {
 	all := flatten(m.Groups, "")
 	for _, group := range all {
 		m.groups[group.Path] = group
+		m.noteRoles(group)
 	}
-	owners := make(map[string]*Organization) // of providers
+	owners := make(map[string]providerOwner) // by the provider's alias
 	for i := range m.realm.Organizations {
 		org := &m.realm.Organizations[i]
 		o := m.addOrganization(org)
-		for _, provider := range org.IdentityProviders {
-			owners[provider.Alias] = o
+		for _, link := range org.links() {
+			if first, shared := owners[link.Alias]; !shared {
+				owners[link.Alias] = providerOwner{o, org}
+			} else if first.in != o {
+				m.leaveOut(Source{m.file, link.Alias}, fmt.Sprintf("a provider serves one organization here, %s: create another connection for %s", first.in.What, o.What))
+			}
 		}
 	}
 	usual, err := m.usual()
 	for i := range m.IdentityProviders {
 		provider := &m.IdentityProviders[i]
-		m.addProvider(provider, cmp.Or(owners[provider.Alias], usual))
+		m.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{usual, new(realmOrganization)}))
 	}
-	for _, group := range all {
-		if usual != nil {
+	if len(m.realm.Organizations) == 0 { // Otherwise the groups may be those of other customers.
+		for _, group := range all {
 			m.addGroup(usual, group)
 		}
 	}
+	membershipsOf := func(user *realmUser) []membership {
+		if in := m.memberships[strings.ToLower(user.Username)]; len(in) > 0 || usual == nil {
+			return in
+		}
+		return []membership{{in: usual}}
+	}
 	for _, user := range m.Users {
-		at, in := Source{user.where, user.Username}, m.memberships[strings.ToLower(user.Username)]
-		switch {
+		if in := membershipsOf(user); len(in) == 1 {
+			for _, path := range user.Groups {
+				m.shown[groupIn{groupPath(path), in[0].in}] = true
+			}
+		}
+	}
+	for _, user := range m.Users {
+		switch at, in := (Source{user.where, user.Username}), membershipsOf(user); {
 		case user.ServiceAccountClientID != "":
 			m.leaveOut(at, "service accounts do not come: give programs an API key")
-		case len(in) == 0 && err != nil:
-			m.refuse(at, err)
+		case user.FederationLink != "" && !m.options.LDAPUsers:
+			m.leaveOut(at, "users of LDAP or another user storage are not imported, because it could no longer end their access: "+
+				"provision them by SCIM, or import with --ldap-users")
 		case len(in) == 0:
-			m.addUser(at, user, []membership{{in: usual}})
+			m.refuse(at, err)
 		default:
 			m.addUser(at, user, in)
 		}
 	}
+	m.noteMissingMembers()
 	m.tellRest()
+}
+
+func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") }
+
+func (m *realmMove) noteRoles(group realmGroup) {
+	if slices.ContainsFunc(group.RealmRoles, isOwnRole) || len(group.ClientRoles) > 0 {
+		m.leaveOut(Source{m.file, group.Name}, "the roles of a group are not imported: give them by a table with the columns id, email and role")
+	}
+}
+
+// noteMissingMembers reports the members of organizations who are not among the users.
+func (m *realmMove) noteMissingMembers() {
+	users := make(map[string]bool, len(m.Users))
+	for _, user := range m.Users {
+		users[strings.ToLower(user.Username)] = true
+	}
+	for _, org := range m.realm.Organizations {
+		for _, member := range org.Members {
+			if !users[strings.ToLower(member.Username)] {
+				m.leaveOut(Source{m.file, member.Username}, "a member of an organization is in no users file: import all files of the export together")
+			}
+		}
+	}
 }
 
 // tellRest reports what else the realm has, or lacks.
@@ -203,9 +264,10 @@ func (m *realmMove) addOrganization(org *realmOrganization) *Organization {
 			made.Domains = appendNew(made.Domains, name)
 		}
 	}
-	o := m.organization(m.file, api.ImportOrganization{KnownAs: alias, ReferenceID: org.ID, New: made})
+	o := m.organization(m.file, api.ImportOrganization{KnownAs: alias, IgnoreNames: true, ReferenceID: org.ID, New: made})
 	places := make(map[string]api.ImportPlace)
 	for _, group := range flatten(org.Groups, "") {
+		m.noteRoles(group)
 		if place, ok := m.addGroup(o, group); ok {
 			places[group.ID] = place
 		}
@@ -231,8 +293,20 @@ func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership
 		m.refuse(at, err)
 		return
 	}
+	var unverified *bool
+	if user.EmailVerified != nil {
+		unverified = new(!*user.EmailVerified)
+	}
+	if slices.Contains(user.RequiredActions, "VERIFY_EMAIL") {
+		unverified = new(true)
+	}
 	if f.email == "" {
-		f.email, _ = text.Email(user.Username)
+		if f.email, _ = text.Email(user.Username); f.email != "" { // Keycloak never verifies a user name.
+			unverified = new(true)
+		}
+	}
+	if m.options.TrustEmails {
+		unverified = new(false)
 	}
 	if f.email == "" {
 		f.userName = user.Username
@@ -240,15 +314,10 @@ func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership
 	came := false
 	for _, member := range memberships {
 		ids := api.ImportPerson{ReferenceID: user.ID, In: slices.Clone(member.places), ProviderOnly: len(user.Credentials) == 0 || f.email == ""}
-		if !came {
+		if ids.EmailUnverified = unverified; !came {
 			ids.ID = user.ID
 		}
-		for _, identity := range user.FederatedIdentities {
-			if account, ok := m.accounts[member.in][identity.IdentityProvider]; ok {
-				account.Subject = identity.UserID
-				ids.Accounts = append(ids.Accounts, account)
-			}
-		}
+		m.addAccounts(&ids, user, member.in)
 		if f.email == "" && len(ids.Accounts) == 0 {
 			m.refuse(at, errors.New("the person has neither an e-mail address nor an account at a provider that comes"))
 			continue
@@ -258,10 +327,16 @@ func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership
 			m.refuse(at, err)
 			continue
 		}
+		if ids.ProviderPending {
+			m.leaveOut(at, "the person's provider is not imported for "+member.in.What+": they can sign in once it has a connection there")
+		}
 		if came {
 			m.leaveOut(at, "in a further organization the person has a new sub, and the old one as reference id")
 		}
 		came = true
+	}
+	if came && user.FederationLink != "" {
+		m.leaveOut(at, "LDAP or the user storage no longer controls the person's access")
 	}
 	if came && len(user.Credentials) > 0 {
 		m.leaveOut(at, "passwords and other credentials do not come: people sign in through their provider, or with a mailed code")
@@ -271,13 +346,31 @@ func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership
 	}
 }
 
+// addAccounts adds a user's accounts at the providers of an organization. A user who depends on another provider waits for its connection,
+// because a code by email would bypass it.
+func (m *realmMove) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
+	brokered := false
+	for _, identity := range user.FederatedIdentities {
+		if account, ok := m.accounts[o][identity.IdentityProvider]; ok {
+			account.Subject = identity.UserID
+			person.Accounts = append(person.Accounts, account)
+		}
+		brokered = brokered || m.brokered[identity.IdentityProvider]
+	}
+	person.ProviderPending = person.ProviderOnly && brokered && len(person.Accounts) == 0
+}
+
 func (m *realmMove) placesOf(at Source, user *realmUser, o *Organization) (places []api.ImportPlace) {
 	for _, path := range user.Groups {
-		group, known := m.groups["/"+strings.TrimPrefix(path, "/")]
-		if !known {
+		switch group, known := m.groups[groupPath(path)]; {
+		case !known:
 			m.leaveOut(at, fmt.Sprintf("without group %s, which the export does not have", path))
-		} else if place, ok := m.addGroup(o, group); ok {
-			places = append(places, place)
+		case !m.shown[groupIn{groupPath(path), o}]:
+			m.leaveOut(at, fmt.Sprintf("without group %s in %s: the person is in several organizations, and the group may be another one's", path, o.What))
+		default:
+			if place, ok := m.addGroup(o, group); ok {
+				places = append(places, place)
+			}
 		}
 	}
 	return places

@@ -5,22 +5,95 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/text"
 )
 
 // realmProvider is as much of Keycloak's IdentityProviderRepresentation as is read.
 type realmProvider struct {
 	Alias, DisplayName, ProviderID string
 	FirstBrokerLoginFlowAlias      string
+	PostBrokerLoginFlowAlias       string
+	OrganizationLinks              []realmProviderLink
 	Enabled                        *bool
 	TrustEmail, LinkOnly           bool
 	Config                         map[string]any
 }
 
+// realmProviderLink ties a provider to an organization. The organization names the provider, and since 26.8 the provider names the organization.
+type realmProviderLink struct {
+	Alias, OrganizationID string
+	AutoMembership        *bool
+	OrganizationLinks     []realmProviderLink
+}
+
+// providerOwner is the organization that a provider becomes a connection of.
+type providerOwner struct {
+	in  *Organization      // nil if there is none
+	org *realmOrganization // empty for the organization of --organization
+}
+
+// links returns the providers that an organization or one of its domains names.
+func (org *realmOrganization) links() []realmProviderLink {
+	links := slices.Clone(org.IdentityProviders)
+	for _, domain := range org.Domains {
+		if domain.IdentityProviderAlias != "" {
+			links = append(links, realmProviderLink{Alias: domain.IdentityProviderAlias})
+		}
+	}
+	return links
+}
+
+// joinsManually reports whether new users of a provider did not become members of the organization.
+func (org *realmOrganization) joinsManually(p *realmProvider) bool {
+	links := slices.Clone(p.OrganizationLinks)
+	for _, link := range org.IdentityProviders {
+		if link.Alias == p.Alias {
+			links = append(append(links, link), link.OrganizationLinks...)
+		}
+	}
+	return slices.ContainsFunc(links, func(l realmProviderLink) bool {
+		return !differ(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
+	})
+}
+
+// domainsOf returns the organization's domains that are routed to a provider, or else those to which Google's accounts were limited.
+func (org *realmOrganization) domainsOf(p *realmProvider) []string {
+	var routed, hosted []string
+	for _, domain := range org.Domains {
+		switch name, err := text.Domain(domain.Name); {
+		case err != nil:
+		case domain.IdentityProviderAlias == p.Alias && p.Alias != "", domain.IdentityProviderAlias == "" && slices.Contains(p.domains("kc.org.domain"), name):
+			routed = appendNew(routed, name)
+		case domain.IdentityProviderAlias == "" && slices.Contains(p.domains("hostedDomain"), name):
+			hosted = appendNew(hosted, name)
+		}
+	}
+	if len(routed) > 0 {
+		return routed
+	}
+	return hosted
+}
+
+// domains reads a setting with domains that are separated by commas.
+func (p *realmProvider) domains(setting string) (names []string) {
+	for word := range strings.SplitSeq(p.setting(setting), ",") {
+		if name, err := text.Domain(word); err == nil && name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// setting returns a value of the configuration. Keycloak exports strings, but also reads booleans.
 func (p *realmProvider) setting(name string) string {
+	if set, ok := p.Config[name].(bool); ok {
+		return strconv.FormatBool(set)
+	}
 	value, _ := p.Config[name].(string)
 	return strings.TrimSpace(value)
 }
@@ -51,10 +124,30 @@ func (p *realmProvider) secret() api.Secret {
 	return api.Secret(secret)
 }
 
-// addProvider adds an identity provider as a connection. o is nil where it belongs to no organization.
-func (m *realmMove) addProvider(p *realmProvider, o *Organization) {
-	at := Source{m.file, p.Alias}
+// socialProviders are Keycloak's types of providers at which anybody can open an account.
+var socialProviders = strings.Fields("apple bitbucket facebook github gitlab google instagram linkedin linkedin-openid-connect microsoft paypal stackoverflow twitter")
+
+// justInTime reports whether Keycloak made every new user of a provider a member, and notes why not.
+func (m *realmMove) justInTime(p *realmProvider, owner providerOwner, domains []string) bool {
+	condition := m.newcomerCondition(p)
+	switch {
+	case condition != "":
+	case owner.org.joinsManually(p):
+		condition = "new users did not become members of the organization"
+	case p.ProviderID == "google" && len(domains) == 0:
+		condition = "Keycloak admitted only the hosted domain: give the connection that domain"
+	default:
+		return true
+	}
+	m.leaveOut(Source{m.file, p.Alias}, "a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
+	return false
+}
+
+// addProvider adds an identity provider as a connection.
+func (m *realmMove) addProvider(p *realmProvider, owner providerOwner) {
+	at, o := Source{m.file, p.Alias}, owner.in
 	workspace := p.ProviderID == "google" && strings.Trim(p.setting("hostedDomain"), "*") != ""
+	m.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" || !slices.Contains(socialProviders, p.ProviderID)
 	switch {
 	case p.ProviderID == "saml":
 		m.leaveOut(at, "SAML providers do not come: connect the same provider by OpenID Connect")
@@ -71,7 +164,6 @@ func (m *realmMove) addProvider(p *realmProvider, o *Organization) {
 	}
 	next := &Connection{at, api.NewConnection{ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly), Registration: api.Registration{
 		Name: cmp.Or(p.DisplayName, p.Alias), Issuer: p.issuer(), ClientID: p.setting("clientId"), AuthMethod: string(directory.AuthPost), Authoritative: p.TrustEmail,
-		JustInTime: p.FirstBrokerLoginFlowAlias == "" || p.FirstBrokerLoginFlowAlias == "first broker login", // a custom flow may admit no new users
 	}}}
 	switch method := p.setting("clientAuthMethod"); {
 	case strings.HasPrefix(method, string(directory.AuthBasic)):
@@ -88,9 +180,8 @@ func (m *realmMove) addProvider(p *realmProvider, o *Organization) {
 	if prompt := p.setting("prompt"); slices.Contains([]string{"login", "consent", "select_account"}, prompt) {
 		next.Prompt = prompt
 	}
-	if domain := strings.ToLower(p.setting("kc.org.domain")); o.New != nil && slices.Contains(o.New.Domains, domain) {
-		next.Domains = []string{domain}
-	}
+	next.Domains = owner.org.domainsOf(p)
+	next.JustInTime = m.justInTime(p, owner, next.Domains)
 	o.addConnection(next)
 	if m.accounts[o] == nil {
 		m.accounts[o] = make(map[string]api.ImportAccount)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -27,6 +28,11 @@ type Options struct {
 	Realm               string            // of an export with several
 	SCIMReferences      bool              // the ids in SCIM lists are the SaaS's own
 	SCIM                api.ImportSCIM    // the path of all organizations that name none; the token of Organization
+	TrustEmails         bool              // all addresses count as verified, whatever the files say
+	LDAPUsers           bool              // Keycloak's copies of users of LDAP or another user storage are imported
+
+	skipped []string // headers, see Column
+	further []choice // for state fields that already have a column in Columns
 }
 
 // Plan is what the files have.
@@ -37,7 +43,7 @@ type Plan struct {
 	options Options
 	known   map[string]*Organization
 	slugs   map[string]bool
-	read    map[string]bool // the fields that a table had
+	headers map[string]bool // of all tables, as plain returns them
 }
 
 // Source is the location of an item in the files, and its name there.
@@ -92,7 +98,7 @@ type key struct{ field, value string }
 
 // Read reads files in any of the formats, which it detects from their content. The error is about a file that cannot be read at all.
 func Read(files []File, options Options) (*Plan, error) {
-	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), read: make(map[string]bool)}
+	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool)}
 	var realms keycloak
 	var lists scimLists
 	for _, file := range files {
@@ -111,6 +117,9 @@ func Read(files []File, options Options) (*Plan, error) {
 	}
 	if err := errors.Join(p.checkChosen(), realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
 		return nil, err
+	}
+	for _, o := range p.Organizations {
+		p.refuseUnverifiedTwins(o)
 	}
 	return p, nil
 }
@@ -167,14 +176,34 @@ func (p *Plan) usual() (*Organization, error) {
 	return p.organization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
-// organization returns the named organization, and adds it if no earlier row has named it.
+// isKnownAs reports whether a row's name for an organization agrees with earlier rows.
+func (o *Organization) isKnownAs(name string) bool {
+	name = directory.Fold(name)
+	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) || o.New != nil && name == directory.Fold(o.New.Name)
+}
+
+// checkOrganization refuses a row with the name and the id of two different organizations of earlier rows.
+func (p *Plan) checkOrganization(named api.ImportOrganization) error {
+	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
+	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) && differ(byName.ReferenceID, named.ReferenceID) {
+		return fmt.Errorf("%s has the same organization with another id, and %s has this id for another organization", byName.Where, byID.Where)
+	}
+	return nil
+}
+
+// organization returns the named organization, and adds it if no earlier row has named it. An id with another name than before is
+// added again, so that the region checks that both identify the same organization.
 func (p *Plan) organization(where string, named api.ImportOrganization) *Organization {
 	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
-	if o := p.known[byID]; o != nil && named.ReferenceID != "" {
+	if o := p.known[byID]; o != nil && named.ReferenceID != "" && o.isKnownAs(named.KnownAs) {
+		if o.KnownAs == "" {
+			o.KnownAs, o.IgnoreNames = named.KnownAs, named.IgnoreNames
+		}
 		return o
 	}
-	if o := p.known[byName]; o != nil && named.KnownAs != "" && (named.ReferenceID == "" || o.ReferenceID == "") {
-		o.ReferenceID, o.New, p.known[byID] = cmp.Or(o.ReferenceID, named.ReferenceID), cmp.Or(o.New, named.New), o
+	if o := p.known[byName]; o != nil && named.KnownAs != "" && !differ(o.ReferenceID, named.ReferenceID) {
+		o.ReferenceID, o.New, o.IgnoreNames = cmp.Or(o.ReferenceID, named.ReferenceID), cmp.Or(o.New, named.New), o.IgnoreNames || named.IgnoreNames
+		p.known[byID] = cmp.Or(p.known[byID], o)
 		return o
 	}
 	o := &Organization{
@@ -186,7 +215,7 @@ func (p *Plan) organization(where string, named api.ImportOrganization) *Organiz
 		}
 		p.slugs[made.Slug] = true
 	}
-	p.Organizations, p.known[byID], p.known[byName] = append(p.Organizations, o), o, o
+	p.Organizations, p.known[byID], p.known[byName] = append(p.Organizations, o), cmp.Or(p.known[byID], o), o
 	return o
 }
 
@@ -231,6 +260,12 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		return nil, errTooLarge
 	}
 	keys := keysOf(next.ReferenceID, next.SCIMID, next.name)
+	if next.unverified() && next.name != "" { // It must not select the person of another row, unless neither has anything else.
+		keys = keys[:len(keys)-1]
+		if len(keys) == 0 {
+			keys = []key{{"unverified name", next.name}}
+		}
+	}
 	var same *Person
 	for _, k := range keys {
 		other := o.people[k]
@@ -251,12 +286,50 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		same, o.People = next, append(o.People, next)
 	case next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != ""): // the identity provider's data wins
 		same.Source, same.Resource, same.name, same.inactive = next.Source, next.Resource, next.name, next.inactive
+		same.KeepAttributes = next.KeepAttributes
+	}
+	if same != next {
+		same.complete(next)
 	}
 	same.ID, same.ReferenceID, same.SCIMID = cmp.Or(same.ID, next.ID), cmp.Or(same.ReferenceID, next.ReferenceID), cmp.Or(same.SCIMID, next.SCIMID)
 	for _, k := range keys {
 		o.people[k] = same
 	}
 	return same, nil
+}
+
+// complete adds what another row says of the same person. The restrictions of both rows apply.
+func (p *Person) complete(other *Person) {
+	if p.EmailUnverified == nil || other.unverified() {
+		p.EmailUnverified = other.EmailUnverified
+	}
+	p.ProviderOnly, p.ProviderPending = p.ProviderOnly || other.ProviderOnly, p.ProviderPending || other.ProviderPending
+	for _, account := range other.Accounts {
+		p.Accounts = appendNew(p.Accounts, account)
+	}
+	for _, place := range other.In {
+		p.In = appendNew(p.In, place)
+	}
+}
+
+func (p *Person) unverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
+
+// refuseUnverifiedTwins removes the people whose unverified address somebody else has too. A verified address wins in any order of rows.
+func (p *Plan) refuseUnverifiedTwins(o *Organization) {
+	holders := make(map[string]*Person)
+	for _, person := range o.People {
+		if holder := holders[person.name]; holder == nil || holder.unverified() && !person.unverified() {
+			holders[person.name] = person
+		}
+	}
+	o.People = slices.DeleteFunc(o.People, func(person *Person) bool {
+		holder := holders[person.name]
+		twin := person.unverified() && person.name != "" && holder != person
+		if twin {
+			p.refuse(person.Source, fmt.Errorf("the address is unverified, and %s has it too", holder.Where))
+		}
+		return twin
+	})
 }
 
 // addTeam is addPerson for a team, and returns its position. Only groups of the identity provider may share a name.
@@ -295,6 +368,9 @@ func (o *Organization) addConnection(next *Connection) {
 	for _, other := range o.Connections {
 		if other.Issuer == next.Issuer && other.ClientID == next.ClientID {
 			other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
+			for _, domain := range next.Domains {
+				other.Domains, other.JustInTime = appendNew(other.Domains, domain), other.JustInTime && next.JustInTime
+			}
 			return
 		}
 	}

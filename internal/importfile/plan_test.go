@@ -212,7 +212,8 @@ func TestParts_bounded(t *testing.T) {
 
 // FuzzRead has seeds of all formats: whatever is read can be sent, and names teams that its part has.
 func FuzzRead(f *testing.F) {
-	for _, seed := range []string{someRealm, someList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", inUTF16("email\ta\n")} {
+	for _, seed := range []string{someRealm, someList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", inUTF16("email\ta\n"),
+		realmWith(`"config":{"issuer":"https://idp.example"}`, standardFlows), "email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, content string) {

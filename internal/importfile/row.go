@@ -29,16 +29,22 @@ var reformatted = regexp.MustCompile(`^(\d([.,]\d+)?[eE]\+\d+|\d{1,3}([., '’\x
 // failed is what spreadsheets show in place of a value, in some languages: #N/A, #REF!, #NAME?, Err:502, and ##### in a narrow column.
 var failed = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?[\p{Lu}/0]{3,12}[!?]|#{3,}|Err:\d{3})$`)
 
-// checkCells refuses a row with a formula's error in a column that is read: all such rows would be one person, or in one team.
+// typeName is what PowerShell and JavaScript write in place of a list or an object.
+var typeName = regexp.MustCompile(`^(System\.(\w+\[\]|Collections\..*)|Microsoft\.[\w.]+Collection|\[object Object\](,\[object Object\])*)$`)
+
+// checkCells refuses a row with a formula's error or a type's name in a column that is read: all such rows would be one person, or in one team.
 func (r *row) checkCells() error {
 	var wrong []string
 	for field := range r.columns {
-		if cell := r.get(field); failed.MatchString(cell) || field == "teams" && slices.ContainsFunc(list(cell), failed.MatchString) {
-			wrong = append(wrong, field+" "+directory.Cut(cell, 40))
+		switch cell := r.get(field); {
+		case failed.MatchString(cell) || field == "teams" && slices.ContainsFunc(list(cell), failed.MatchString):
+			wrong = append(wrong, field+" "+directory.Cut(cell, 40)+" has a spreadsheet's error in place of a value: mend the formula, or empty the cell")
+		case typeName.MatchString(cell):
+			wrong = append(wrong, field+" "+directory.Cut(cell, 40)+" is the name of a type: export again, and join the values with semicolons")
 		}
 	}
 	if len(wrong) > 0 {
-		return fmt.Errorf("%s has a spreadsheet's error in place of a value: mend the formula, or empty the cell", slices.Min(wrong))
+		return errors.New(slices.Min(wrong))
 	}
 	return nil
 }
@@ -63,11 +69,13 @@ func (p *Plan) addRow(r *row) error {
 	if err := cmp.Or(r.checkCells(), r.checkIDs()); err != nil {
 		return err
 	}
-	if isSet(r.get("deleted")) {
+	if deleted, err := r.isSet("deleted"); err != nil {
+		return err
+	} else if deleted {
 		p.leaveOut(r.source(), "rows that are marked as deleted do not come")
 		return nil
 	}
-	person, err := r.person()
+	person, err := r.person(p.options.TrustEmails)
 	if err != nil {
 		return err
 	}
@@ -124,8 +132,8 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 }
 
 // person returns the person of a row, or nil.
-func (r *row) person() (*Person, error) {
-	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id")}
+func (r *row) person(trustEmails bool) (*Person, error) {
+	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
 	f := profile{
 		name: r.name("name"), givenName: r.name("given_name"), familyName: r.name("family_name"), title: r.name("title"), locale: r.get("locale"),
 		timeZone: r.get("time_zone"), department: r.name("department"), division: r.name("division"), costCenter: r.get("cost_center"),
@@ -150,24 +158,17 @@ func (r *row) person() (*Person, error) {
 		}
 		return nil, nil
 	}
-	active, known := truths[plain(r.get("active"))]
-	if r.has("active") && !known {
-		return nil, fmt.Errorf("active must be true or false, not %q", directory.Cut(r.get("active"), 40))
+	if f.inactive, err = r.inactive(); err != nil {
+		return nil, err
 	}
-	f.inactive = r.has("active") && !active || isSet(r.get("disabled"))
-	return f.person(r.source(), ids), nil
-}
-
-// truths are the spellings of booleans in databases, and in spreadsheets in some languages.
-var truths = map[string]bool{
-	"true": true, "t": true, "yes": true, "y": true, "1": true, "active": true, "enabled": true, "wahr": true, "ja": true, "aktiv": true, "vrai": true, "verdadero": true,
-	"false": false, "f": false, "no": false, "n": false, "0": false, "inactive": false, "disabled": false, "deactivated": false, "suspended": false,
-	"blocked": false, "falsch": false, "nein": false, "inaktiv": false, "faux": false, "falso": false,
-}
-
-// isSet parses a flag that is a boolean, or the time at which it was set.
-func isSet(cell string) bool {
-	return cell != "" && !slices.Contains([]string{"false", "f", "no", "n", "0", "falsch", "nein", "faux", "falso"}, plain(cell))
+	switch address = cmp.Or(f.email, f.userName); {
+	case address == "":
+	case trustEmails:
+		ids.EmailUnverified = new(false)
+	default:
+		ids.EmailUnverified, err = r.unverified(address)
+	}
+	return f.person(r.source(), ids), err
 }
 
 func roleOf(cell string) string {
@@ -181,27 +182,6 @@ func roleOf(cell string) string {
 	}
 }
 
-// list reads a cell with several names, also an array of PostgreSQL or JSON. Commas count only where no other separator is.
-func list(cell string) (names []string) {
-	if len(cell) > 1 && (cell[0] == '{' && cell[len(cell)-1] == '}' || cell[0] == '[' && cell[len(cell)-1] == ']') {
-		cell = cell[1 : len(cell)-1]
-	}
-	separators, quoted := ",", false
-	if strings.ContainsAny(cell, ";|\n") {
-		separators = ";|\n"
-	}
-	begins := 0
-	for i, r := range cell + separators[:1] {
-		if quoted = quoted != (r == '"'); i == len(cell) || !quoted && strings.ContainsRune(separators, r) {
-			if name, _ := text.Name(cell[begins:i]); name != "" {
-				names = append(names, name)
-			}
-			begins = i + 1
-		}
-	}
-	return names
-}
-
 func appendNew[T comparable](list []T, item T) []T {
 	if slices.Contains(list, item) {
 		return list
@@ -211,9 +191,12 @@ func appendNew[T comparable](list []T, item T) []T {
 
 func (p *Plan) organizationOf(r *row) (*Organization, error) {
 	name, slug := r.name("organization"), r.get("organization_slug")
-	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), ReferenceID: r.get("organization_id")}
+	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), IgnoreNames: slug != "", ReferenceID: r.get("organization_id")}
 	if named.KnownAs+named.ReferenceID == "" {
 		return p.usual()
+	}
+	if err := p.checkOrganization(named); err != nil {
+		return nil, err
 	}
 	if !p.options.CreateOrganizations {
 		return p.organization(r.where, named), nil

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -63,10 +64,13 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 	if err := json.Unmarshal(document, &list); err != nil {
 		return err
 	}
-	if list.ID != nil {
+	switch {
+	case list.Resources != nil:
+	case list.TotalResults != nil && *list.TotalResults < max(list.StartIndex, 1): // A page without results may omit Resources.
+	case list.ID != nil && isResource(document):
 		list.Resources, list.StartIndex = []json.RawMessage{document}, position
-	} else if list.Resources == nil && list.TotalResults == nil {
-		return errors.New("this is neither a realm of Keycloak nor a SCIM ListResponse")
+	default:
+		return errors.New("this is neither a realm of Keycloak nor a SCIM ListResponse or resource: export the realm with kc.sh, or save the data as CSV")
 	}
 	users, groups := len(l.users), len(l.groups)
 	for i, raw := range list.Resources {
@@ -89,6 +93,43 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 	return nil
 }
 
+// coreAttributes are those of users and groups (RFC 7643 §3.1, §4.1, §4.2).
+var coreAttributes = strings.Fields("schemas id externalId meta userName name displayName nickName profileUrl title userType preferredLanguage " +
+	"locale timezone active password emails phoneNumbers ims photos addresses groups entitlements roles x509Certificates members")
+
+// isResource reports whether a document outside a ListResponse is a SCIM user or group. It must name a schema of SCIM, or have only
+// SCIM's attributes in their usual spelling: the users of other APIs have an id and a name too.
+func isResource(document json.RawMessage) bool {
+	var attributes map[string]json.RawMessage
+	if json.Unmarshal(document, &attributes) != nil {
+		return false
+	}
+	if bytes.Contains(attributes["schemas"], []byte(":scim:schemas:")) {
+		return true
+	}
+	for name := range attributes {
+		if !slices.Contains(coreAttributes, name) && !strings.HasPrefix(name, "urn:") {
+			return false
+		}
+	}
+	return true
+}
+
+// checkState refuses an active user with an attribute such as "enabled": false, which is not SCIM's and would be dropped.
+func checkState(attributes map[string]json.RawMessage) error {
+	if string(attributes["active"]) == "false" {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		value := strings.Trim(string(attributes[name]), `"`)
+		core := slices.ContainsFunc(coreAttributes, func(core string) bool { return strings.EqualFold(core, name) })
+		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && stateTest(name)(value) {
+			return fmt.Errorf("the attribute %q looks like an account's state, and is not SCIM's: remove it, and set active", directory.Cut(name, 40))
+		}
+	}
+	return nil
+}
+
 func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 	r := &scimResource{where: where}
 	var attributes map[string]json.RawMessage
@@ -101,6 +142,9 @@ func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 	ofUser := bytes.Contains(attributes["schemas"], []byte(userSchema))
 	if r.UserName == "" && (ofUser || r.DisplayName == "") {
 		return nil, errors.New("a user needs a userName, and a group a displayName")
+	}
+	if err := checkState(attributes); err != nil && r.UserName != "" {
+		return nil, err
 	}
 	for name := range attributes {
 		if slices.Contains([]string{"id", "meta", "members", "groups", "password"}, strings.ToLower(name)) {

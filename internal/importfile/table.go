@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,9 +26,9 @@ var fields = map[string]string{
 	"name":            "displayname fullname anzeigename",
 	"given_name":      "firstname forename vorname",
 	"family_name":     "lastname surname nachname",
-	"active":          "isactive enabled isenabled status aktiv",
-	"disabled":        "isdisabled inactive deactivated suspended blocked locked disabledat deactivatedat suspendedat",
-	"deleted":         "isdeleted deletedat",
+	"active":          "isactive enabled isenabled status aktiv accountenabled statusreadonly",
+	"disabled":        "isdisabled inactive deactivated suspended blocked locked disabledat deactivatedat suspendedat blockcredential",
+	"deleted":         "isdeleted deletedat softdeletiontimestamp",
 	"role":            "roles rolle",
 	"title":           "jobtitle",
 	"department":      "abteilung",
@@ -36,6 +37,10 @@ var fields = map[string]string{
 	"employee_number": "personalnummer",
 	"locale":          "",
 	"time_zone":       "zoneinfo",
+
+	"email_verified":    "isemailverified emailverifiedat emailconfirmed emailconfirmedat confirmedat",
+	"verified_emails":   "verifiedemailaddresses",
+	"unverified_emails": "unverifiedemailaddresses",
 
 	"team":      "teamname group groupname gruppe",
 	"teams":     "groups gruppen",
@@ -99,26 +104,75 @@ func (p *Plan) decode(file File) ([]byte, error) {
 	return decoded, nil
 }
 
-// row is a line of a table.
-type row struct {
-	where   string
-	cells   []string
-	columns map[string]int // by field
+// table is what the rows of a file share.
+type table struct {
+	file    string
+	header  []string
+	columns map[string][]int // by field
+	escaped []bool           // by column: every value starts with an apostrophe
 }
 
 // has reports whether the table has a field.
-func (r *row) has(field string) bool {
-	_, ok := r.columns[field]
-	return ok
+func (t *table) has(field string) bool { return t.columns[field] != nil }
+
+// reads reports whether a column is that of a field.
+func (t *table) reads(column int) bool {
+	for _, columns := range t.columns {
+		if slices.Contains(columns, column) {
+			return true
+		}
+	}
+	return false
 }
 
-// get returns a field without its spreadsheet escaping. A database's spelling of NULL becomes empty.
+// ignores reports whether a row is empty or repeats the header.
+func (t *table) ignores(cells []string) bool {
+	return !slices.ContainsFunc(cells, hasText) || slices.Equal(cells, t.header)
+}
+
+func hasText(cell string) bool { return strings.TrimFunc(cell, text.IsBlank) != "" }
+
+// row is a line of a table.
+type row struct {
+	*table
+	where string
+	cells []string
+}
+
+// get returns the value of a field's first column.
 func (r *row) get(field string) string {
-	i, ok := r.columns[field]
-	if !ok || i >= len(r.cells) {
+	for cell := range r.all(field) {
+		return cell
+	}
+	return ""
+}
+
+// all iterates over the values of a field's columns.
+func (r *row) all(field string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, i := range r.columns[field] {
+			cell := cellAt(r.cells, i)
+			if r.escaped[i] && strings.HasPrefix(cell, "'") {
+				cell = strings.TrimFunc(cell[1:], text.IsBlank)
+			} else {
+				cell = unescape(cell)
+			}
+			if !yield(cell) {
+				return
+			}
+		}
+	}
+}
+
+func cellAt(cells []string, i int) string {
+	if i >= len(cells) {
 		return ""
 	}
-	cell := strings.TrimFunc(r.cells[i], text.IsBlank)
+	return strings.TrimFunc(cells[i], text.IsBlank)
+}
+
+// unescape returns a cell without its spreadsheet escaping. A database's spelling of NULL becomes empty.
+func unescape(cell string) string {
 	if inner, formula := strings.CutPrefix(cell, `="`); formula && strings.HasSuffix(inner, `"`) {
 		return strings.TrimSuffix(inner, `"`)
 	}
@@ -162,23 +216,29 @@ func (p *Plan) readTable(name string, content []byte) error {
 	if most == 0 {
 		return errors.New("there is no header with a column such as email, team or organization; name yours like --column email=Contact")
 	}
-	r := newReader(content, separator)
-	var header []string
-	for range above + 1 {
-		header, _ = r.Read()
+	t := &table{file: name}
+	rows := func() *csv.Reader {
+		r := newReader(content, separator)
+		for range above + 1 {
+			t.header, _ = r.Read()
+		}
+		return r
 	}
-	columns, err := p.columnsOf(header)
-	if err == nil {
-		err = p.checkHeader(name, header, columns)
-	}
-	if err != nil {
+	r := rows()
+	var err error
+	if t.columns, err = p.columnsOf(t.header); err != nil {
 		return err
 	}
-	return p.readRows(name, r, header, columns)
+	if err := p.checkHeader(t); err != nil {
+		return err
+	}
+	if err := p.survey(t, r); err != nil {
+		return err
+	}
+	return p.readRows(t, rows())
 }
 
-func (p *Plan) readRows(name string, r *csv.Reader, header []string, columns map[string]int) error {
-	filled := func(cell string) bool { return strings.TrimFunc(cell, text.IsBlank) != "" }
+func (p *Plan) readRows(t *table, r *csv.Reader) error {
 	for {
 		cells, err := r.Read()
 		broken, _ := errors.AsType[*csv.ParseError](err)
@@ -186,7 +246,7 @@ func (p *Plan) readRows(name string, r *csv.Reader, header []string, columns map
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, csv.ErrBareQuote):
-			p.refuse(Source{Where: fmt.Sprint(name, ":", broken.StartLine)}, errors.New("a cell with a quotation mark must stand in quotation marks"))
+			p.refuse(Source{Where: fmt.Sprint(t.file, ":", broken.StartLine)}, errors.New("a cell with a quotation mark must stand in quotation marks"))
 			continue
 		case broken != nil: // it may have swallowed the rows behind it
 			return fmt.Errorf("line %d has a quotation mark that is not closed, or text behind it", broken.StartLine)
@@ -194,10 +254,10 @@ func (p *Plan) readRows(name string, r *csv.Reader, header []string, columns map
 			return err
 		}
 		line, _ := r.FieldPos(0)
-		next := &row{fmt.Sprint(name, ":", line), cells, columns}
+		next := &row{t, fmt.Sprint(t.file, ":", line), cells}
 		switch {
-		case !slices.ContainsFunc(cells, filled), slices.Equal(cells, header):
-		case len(cells) > len(header) && slices.ContainsFunc(cells[len(header):], filled):
+		case t.ignores(cells):
+		case len(cells) > len(t.header) && slices.ContainsFunc(cells[len(t.header):], hasText):
 			p.refuse(next.source(), errors.New("the row has more cells than the header: put a cell with a separator in quotation marks"))
 		default:
 			if err := p.addRow(next); err != nil {
@@ -205,66 +265,4 @@ func (p *Plan) readRows(name string, r *csv.Reader, header []string, columns map
 			}
 		}
 	}
-}
-
-// columnsOf finds the fields in a header. A column that the options name is read as nothing else.
-func (p *Plan) columnsOf(header []string) (columns map[string]int, err error) {
-	columns = make(map[string]int)
-	for i, cell := range header {
-		var found []string
-		word := plain(cell)
-		for field, chosen := range p.options.Columns {
-			if word != "" && word == plain(chosen) {
-				found = append(found, field)
-			}
-		}
-		for field, usual := range fields {
-			_, chosen := p.options.Columns[field]
-			if !chosen && len(found) == 0 && (word == plain(field) || slices.Contains(strings.Fields(usual), word)) {
-				found = append(found, field)
-			}
-		}
-		for _, field := range found {
-			if other, twice := columns[field]; twice {
-				err = fmt.Errorf("the columns %q and %q may both be %s: choose one with --column %s=HEADER", header[other], cell, field, field)
-			}
-			columns[field] = i
-		}
-	}
-	return columns, err
-}
-
-// checkChosen requires each column that the options name to be in at least one table.
-func (p *Plan) checkChosen() error {
-	for _, field := range Fields() {
-		if chosen := p.options.Columns[field]; chosen != "" && !p.read[field] {
-			return fmt.Errorf("--column %s=%s: no table has such a column", field, chosen)
-		}
-	}
-	return nil
-}
-
-// checkHeader requires columns that identify rows, and reports the columns that are not read.
-func (p *Plan) checkHeader(name string, header []string, columns map[string]int) error {
-	r := row{columns: columns}
-	for _, field := range Fields() {
-		p.read[field] = p.read[field] || r.has(field)
-		if chosen := p.options.Columns[field]; chosen != "" && !r.has(field) {
-			p.leaveOut(Source{Where: name}, fmt.Sprintf("there is no column %q for %s", chosen, field))
-		}
-	}
-	if !slices.ContainsFunc([]string{"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer"}, r.has) {
-		return errors.New("there is no column email, team or organization; name yours like --column email=Contact")
-	}
-	if !r.has("organization") && !r.has("organization_id") && !r.has("organization_slug") && p.options.Organization == "" {
-		return errors.New("there is no column organization: give --organization")
-	}
-	unread := slices.Clone(header)
-	for _, i := range columns {
-		unread[i] = ""
-	}
-	if unread = slices.DeleteFunc(unread, func(cell string) bool { return plain(cell) == "" }); len(unread) > 0 {
-		p.leaveOut(Source{Where: name}, "columns that are not read: "+strings.Join(unread, ", "))
-	}
-	return nil
 }

@@ -126,7 +126,7 @@ func (s *Service) claimsOf(o *state.Organization, who Who, a *directory.Applicat
 		c.GivenName, c.FamilyName, c.Locale, c.Zone = p["given_name"], p["family_name"], p["locale"], p["zoneinfo"]
 	}
 	if email := who.User.Email(); email != "" && slices.Contains(scopes, scopeEmail) {
-		verified := who.Organization.Verifies(email)
+		verified := who.Organization.Verifies(who.User)
 		c.Email, c.EmailVerified = email, &verified
 	}
 	if slices.Contains(scopes, scopePhone) {

@@ -87,6 +87,12 @@ func TestToken_claims(t *testing.T) {
 	if claims := idToken(h.signIn("guest", time.Time{}), "openid email"); claims["email_verified"] != false {
 		t.Errorf("a foreign address: %v", claims)
 	}
+	h.Must(acme, &command.CreateUser{ID: "claimed", Source: directory.SourceJIT, EmailUnverified: true, UserFields: command.UserFields{
+		Active: true, UserName: "claimed", UserNameKey: "claimed", Emails: []string{"claimed@acme.example"}, Attributes: "{}",
+	}})
+	if claims := idToken(h.signIn("claimed", time.Time{}), "openid email"); claims["email_verified"] != false {
+		t.Errorf("an address that was imported as unverified: %v", claims)
+	}
 	if claims := idToken(h.local("root@acme.example"), "openid"); claims["organization_role"] != "owner" || claims["sub"] != "root" {
 		t.Errorf("the root user: %v", claims)
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -57,7 +56,9 @@ func newImportCommand() *cobra.Command {
 	f.BoolVar(&given.dryRun, "dry-run", false, "only tell what would come, and what would not")
 	f.StringVar(&given.Organization, "organization", "", "slug, id or reference id of the organization of rows that name none")
 	f.BoolVar(&given.CreateOrganizations, "create-organizations", false, "make the organizations that a table names, if they are not there")
-	f.StringArrayVar(&given.columns, "column", nil, "`FIELD=HEADER`: the column that has a field; without a header, the field is not read")
+	f.StringArrayVar(&given.columns, "column", nil, "`FIELD=HEADER`: the column that has a field; NAME= skips the field or column of that name")
+	f.BoolVar(&given.TrustEmails, "trust-emails", false, "count addresses as verified although the files mark them as unverified")
+	f.BoolVar(&given.LDAPUsers, "ldap-users", false, "also import the users that Keycloak copied from LDAP or another user storage")
 	f.StringVar(&given.Realm, "realm", "", "the realm to take from an export with several")
 	f.StringVar(&given.SCIM.Path, "scim-path", "", "base path at which identity providers call your SCIM endpoint, such as /scim/v2")
 	f.StringVar(&given.tokenFile, "scim-token-file", "", "file with the organization's SCIM token; only its hash is sent")
@@ -68,14 +69,10 @@ func newImportCommand() *cobra.Command {
 
 // complete checks the flags, and makes options of them.
 func (f *importFlags) complete(files int) (err error) {
-	f.Columns = make(map[string]string)
 	for _, column := range f.columns {
-		name, header, paired := strings.Cut(column, "=")
-		field, err := text.Choice(name, importfile.Fields())
-		if err != nil || !paired {
+		if name, header, paired := strings.Cut(column, "="); !paired || f.Column(name, header) != nil {
 			return Usagef("--column is FIELD=HEADER, with one of the fields %s", strings.Join(importfile.Fields(), ", "))
 		}
-		f.Columns[field] = header
 	}
 	if f.SCIM.Path, err = importfile.SCIMPath(f.SCIM.Path); err != nil {
 		return Usagef("--scim-path: %v", err)
@@ -120,19 +117,36 @@ func importFiles(paths []string, stdin io.Reader) (files []importfile.File, err 
 			return nil, fmt.Errorf("%s has no file that ends in .json or .csv", path)
 		}
 		for _, name := range within {
-			in, err := openOr(name, stdin)
+			content, err := readImportFile(name, stdin)
 			if err != nil {
 				return nil, err
-			}
-			content, err := io.ReadAll(io.LimitReader(in, maxImportFile+1))
-			if err = errors.Join(err, in.Close()); err != nil {
-				return nil, err
-			}
-			if len(content) > maxImportFile {
-				return nil, fmt.Errorf("%s is larger than %d MiB: split it", name, maxImportFile>>20)
 			}
 			files = append(files, importfile.File{Name: filepath.Base(name), Content: content})
 		}
 	}
 	return files, nil
+}
+
+// readImportFile checks the size of a regular file before it reads it. The size of a pipe is known only afterwards.
+func readImportFile(name string, stdin io.Reader) ([]byte, error) {
+	in := stdin
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		in = file
+	}
+	tooLarge := fmt.Errorf("%s is larger than %d MiB: split it", name, maxImportFile>>20)
+	if file, ok := in.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Size() > maxImportFile {
+			return nil, tooLarge
+		}
+	}
+	content, err := io.ReadAll(io.LimitReader(in, maxImportFile+1))
+	if len(content) > maxImportFile {
+		return nil, tooLarge
+	}
+	return content, err
 }

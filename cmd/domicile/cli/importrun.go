@@ -78,6 +78,10 @@ func (r *importRun) organization(o *importfile.Organization) error {
 		r.progress(len(o.People))
 		return nil
 	}
+	if match := out.Organization.Match; match != nil && (o.Where != "--organization" || match.By == "name" || o.IgnoreNames) {
+		why := fmt.Sprintf("matches the existing organization %s by its %s", match.Slug, strings.ReplaceAll(match.By, "_", " "))
+		r.find(importfile.Finding{Source: o.Source, Why: why})
+	}
 	for _, connection := range o.Connections {
 		if err := r.connection(o, connection); err != nil {
 			return err
@@ -114,7 +118,7 @@ func (r *importRun) connection(o *importfile.Organization, c *importfile.Connect
 		if len(kept) == len(person.Accounts) {
 			continue
 		}
-		person.Accounts = kept
+		person.Accounts, person.ProviderPending = kept, person.ProviderOnly
 		r.find(importfile.Finding{Source: person.Source, Why: "without the account at " + c.What + ", whose connection did not come"})
 	}
 	return nil

@@ -1,0 +1,260 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/cmd/domicile/node/services"
+	"domicile/console/consoletest"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/oidc/oidctest"
+)
+
+// realmTest is the organization acme, and a provider with the accounts of Ann and of a stranger.
+type realmTest struct {
+	*shell
+	provider *oidctest.Provider
+}
+
+func newRealmTest(t *testing.T) realmTest {
+	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // The provider has no TLS.
+	provider, err := oidctest.New(oidctest.Config{
+		Users: []oidctest.User{
+			{Subject: "sub-mallory", Email: "mallory@acme.example", EmailVerified: true, Password: "pw"},
+			{Subject: "sub-ann", Email: "ann@acme.example", EmailVerified: true, Password: "pw"},
+		},
+		Clients: []oidctest.Client{{ID: "saas", Secret: "s3cret"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(provider.Close)
+	s.run("org", "create", "acme", "--domain", "acme.example")
+	return realmTest{s, provider}
+}
+
+const (
+	// stranger has Ann's address without having verified it.
+	stranger = `{"id":"` + bobID + `","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true,
+		"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
+	usersOnly = `{"realm":"saas","users":[%s]}`
+)
+
+// realm returns the arguments that import an export with the provider and these users.
+func (r realmTest) realm(secret, users string) []string {
+	return []string{writeFile(r.t, "realm.json", `{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",
+		"config":{"issuer":"`+r.provider.Issuer()+`","clientId":"saas","clientSecret":"`+secret+`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
+}
+
+func (r realmTest) acme() *state.Organization {
+	o, _ := r.ledgerView().OrganizationBySlug("acme")
+	return o
+}
+
+// signsIn reports whether an account of the provider gets a session as the user with Ann's address.
+func (r realmTest) signsIn(login string) bool {
+	r.t.Helper()
+	sessions := func() int {
+		ann, _ := r.acme().UserByName("ann@acme.example")
+		return len(slices.Collect(r.acme().SessionsOf(ann.Number)))
+	}
+	before, connection := sessions(), slices.Collect(r.acme().Connections())[0]
+	r.provider.SetClient(oidctest.Client{ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)}})
+	start := "https://us.example.com/login/initiate/" + string(connection.ID) + "?iss=" + url.QueryEscape(connection.Issuer)
+	page, trail, err := oidctest.NewBrowser(r.shell).SignIn(r.t.Context(), start, login, "pw")
+	if err != nil {
+		r.t.Fatal(err, trail)
+	}
+	defer page.Body.Close()
+	return sessions() > before
+}
+
+func (s *shell) user(slug, name string) (user api.User) {
+	s.t.Helper()
+	s.json(&user, "user", "get", slug, name)
+	return user
+}
+
+func TestImport_unverifiedAddressMatchesNobody(t *testing.T) {
+	r := newRealmTest(t)
+	r.run("user", "invite", "acme", "ann@acme.example", "--role", "owner")
+	r.imports(1, r.realm("s3cret", stranger)...).says(t, "realm.json:#1", "--trust-emails")
+	if r.signsIn("mallory@acme.example") || r.user("acme", "ann@acme.example").ReferenceID != "" {
+		t.Error("the stranger is the owner")
+	}
+	r.imports(0, append(r.realm("s3cret", stranger), "--trust-emails")...)
+	if !r.signsIn("mallory@acme.example") {
+		t.Error("--trust-emails has no effect")
+	}
+	r.imports(0, append(r.realm("s3cret", stranger), "--dry-run")...).says(t, "realm.json:#1", "an account with an unverified address is linked to ann@acme.example")
+}
+
+func TestImport_takeoverEndsTheLinkOfAnUnverifiedAddress(t *testing.T) {
+	r := newRealmTest(t)
+	r.imports(0, r.realm("s3cret", stranger)...)
+	if !r.signsIn("mallory@acme.example") || !r.user("acme", "ann@acme.example").EmailUnverified {
+		t.Fatal("the account cannot sign in, or its address counts as verified")
+	}
+	if events := r.run("events", "tail", "--once", "--after", "oldest", "-o", "json"); !strings.Contains(strings.ReplaceAll(events, " ", ""), `"email_verified":false`) {
+		t.Errorf("the events are %s", events)
+	}
+	r.imports(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization", "acme").says(t, "t.csv:2", "as unverified")
+
+	var token api.CreatedScimToken
+	r.json(&token, "token", "create", "acme")
+	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users", `{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
+	r.imports(0, r.realm("s3cret", stranger)...).says(t, "realm.json:#1", "without a linked account")
+	if r.signsIn("mallory@acme.example") || !r.signsIn("ann@acme.example") || r.user("acme", "ann@acme.example").EmailUnverified {
+		t.Error("the stranger can still sign in, or Ann cannot")
+	}
+}
+
+func TestImport_unverifiedAddressDoesNotMatchAtSignIn(t *testing.T) {
+	r := newRealmTest(t)
+	args := r.realm("s3cret", `{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
+	if r.imports(0, args...); r.signsIn("ann@acme.example") {
+		t.Error("the address matched")
+	}
+	if r.imports(0, append(args, "--trust-emails")...); !r.signsIn("ann@acme.example") {
+		t.Error("a second run with --trust-emails has not verified the address")
+	}
+}
+
+func TestImport_unverifiedRowWithoutIDCanBeRepeated(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
+	s.imports(0, args...)
+	s.imports(0, args...).want(t, "people", map[string]int{"unchanged": 1})
+}
+
+func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
+	s := newShell(t, func(p *services.Parts) {
+		p.Ledger = fsmtest.New(t, state.Identity{Region: consoletest.Identity.Region, Cluster: consoletest.Identity.Cluster}, command.NinthLevel)
+	})
+	s.run("org", "create", "acme")
+	report := s.imports(1, writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"), "--organization", "acme")
+	report.want(t, "people", map[string]int{"created": 1, "refused": 1})
+	report.says(t, "t.csv:2", "all of its nodes")
+}
+
+func TestImport_userNameSelectsNobody(t *testing.T) {
+	r := newRealmTest(t)
+	r.provision("acme", "ann", "ann@acme.example")
+	r.imports(1, r.realm("s3cret", `{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
+		says(t, "realm.json:#1", "a name does not identify a person")
+}
+
+func TestImport_aliasNeverMatchesAName(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "mallory", "--name", "Globex")
+	s.run("org", "create", "acme")
+	s.imports(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).says(t, "t.csv:2", "organization mallory by its name")
+	report := s.imports(0, writeFile(t, "realm.json", `{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
+		"organizations":[{"id":"o1","alias":"globex","members":[{"username":"hank"}],"domains":[{"name":"globex.example"},{"name":"gmail.com"}]},{"id":"o2","alias":"acme"}]}`))
+	report.says(t, "realm.json", "organization acme by its slug")
+	report.says(t, "realm.json", "without the domain gmail.com")
+	if globex, _ := s.imported("globex", "1"); !slices.Equal(globex.Record().Domains, []string{"globex.example"}) {
+		t.Errorf("the domains are %q", globex.Record().Domains)
+	}
+}
+
+func TestImport_slugAndIDOfDifferentOrganizations(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.run("org", "create", "beta", "--reference-id", "2")
+	const good, bad = "beta,2,bob@beta.example,\n", "acme,2,ann@acme.example,owner\n"
+	for _, rows := range []string{bad, good + bad, bad + good} {
+		s.imports(1, writeFile(t, "t.csv", "organization,organization_id,email,role\n"+rows))
+		s.fails(1, "ann@acme.example", "user", "get", "beta", "ann@acme.example")
+	}
+	s.user("beta", "bob@beta.example")
+	namesakes := writeFile(t, "t.csv", "organization,organization_id\nGlobex,3\nGlobex,4\n")
+	s.imports(0, namesakes, "--create-organizations")
+	s.imports(0, namesakes, "--create-organizations").want(t, "organizations", map[string]int{"unchanged": 2})
+}
+
+func TestImport_scimIDKeepsNameAddressAndState(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.imports(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"), "--organization", "acme")
+	s.imports(0, writeFile(t, "t.csv", "id,scim_id,external_id,email,name,active,title\n1,s1,e1,new@acme.example,New,true,Boss\n"), "--organization", "acme")
+	o, ann := s.imported("acme", "1")
+	document := ann.Attributes.Text()
+	if ann.UserName != "ann@acme.example" || ann.Email() != ann.UserName || ann.DisplayName != "Ann" || ann.Active ||
+		strings.Contains(document, "Boss") || !strings.Contains(document, "Sales") {
+		t.Errorf("Ann has changed: %s", document)
+	}
+	if ann.Source != directory.SourceSCIM || o.SCIMID(ann.ID) != "s1" || ann.ExternalID != "e1" {
+		t.Errorf("Ann was not handed over: %s", document)
+	}
+}
+
+func TestImport_missingConnectionOpensNoOtherWayIn(t *testing.T) {
+	r := newRealmTest(t)
+	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
+	r.imports(1, r.realm("**********", ann)...)
+	r.imports(0, r.realm("s3cret", "")...)
+	r.imports(0, r.realm("**********", ann)...)
+	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone || !r.signsIn("mallory@acme.example") {
+		t.Error("Ann can sign in by email, or not with her linked account")
+	}
+}
+
+func TestImport_inactivePersonCanBeActivated(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.imports(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"), "--organization", "acme")
+	s.run("user", "update", "acme", "ann@acme.example", "--active", "true")
+	if !s.user("acme", "ann@acme.example").Active {
+		t.Error("Ann is not active")
+	}
+	bob := s.user("acme", "bob@guest.example").ID
+	var token api.CreatedScimToken
+	s.json(&token, "token", "create", "acme")
+	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
+	s.fails(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
+	s.fails(1, "the identity provider deactivated bob", "user", "update", "acme", bob, "--active", "true")
+}
+
+func TestImport_largeFileIsRejectedByItsSize(t *testing.T) {
+	file := writeFile(t, "large.csv", "")
+	if err := os.Truncate(file, maxImportFile+1); err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := importFiles([]string{file}, nil)
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "larger than") || allocated > maxImportFile/4 {
+		t.Errorf("%v, after allocating %d bytes", err, allocated)
+	}
+}
+
+func TestMove_namesPeopleWhoWereImportedTwice(t *testing.T) {
+	one, two := newShell(t), newOtherCluster(t, 0)
+	realm := writeFile(t, "realm.json", fmt.Sprintf(usersOnly, stranger))
+	one.run("org", "create", "acme")
+	two.run("org", "create", "beta")
+	one.imports(0, realm, "--organization", "acme")
+	two.run("import", realm, "--organization", "beta")
+	one.consent("us")
+	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file}
+	one.fails(1, bobID+" (in beta)", move...)
+	two.run("user", "delete", "beta", bobID, "--erase", "--yes")
+	one.run(move...)
+	if moved := two.user("acme", bobID); !moved.EmailUnverified {
+		text, _ := json.Marshal(moved)
+		t.Errorf("the address counts as verified after the move: %s", text)
+	}
+}

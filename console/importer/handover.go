@@ -1,0 +1,103 @@
+package importer
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// takesOver reports whether a row hands a user over to the identity provider. It does not if an owner has taken the user from the
+// provider since an earlier run.
+func (p *Part) takesOver(user *directory.User, a *arrival) bool {
+	return a.SCIMID != "" && user.Source != directory.SourceSCIM && p.now().SCIMID(user.ID) != a.SCIMID
+}
+
+// handOver hands a user over to the identity provider, with the id that the provider knows.
+func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, error) {
+	switch {
+	case !p.takesOver(user, a):
+	case user.Source == directory.SourceRoot:
+		return nil, refuse("this is the root user, whom SCIM never sees")
+	case a.UserName == "":
+		return nil, refuse("the person has no user name")
+	case a.unverified() && user.EmailUnverified:
+		return nil, refuse("the address is unverified, and would count as verified once the identity provider manages the person; " + trustHint)
+	default:
+		fields, err := p.handedOver(user, a)
+		if err == nil {
+			user, err = p.replace(user, &command.ReplaceUser{UserFields: fields, Adopt: true})
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return user, p.identify(user.ID, a.SCIMID)
+}
+
+// handedOver returns the fields of a user after a handover. Name, address and state stay, except for a user with an unverified address,
+// whose name and address may be a stranger's.
+func (p *Part) handedOver(user *directory.User, a *arrival) (command.UserFields, error) {
+	if user.EmailUnverified {
+		fields := a.UserFields
+		fields.Active = fields.Active && user.Active
+		fields.Attributes = directory.WithActive(fields.Attributes, fields.Active)
+		return fields, nil
+	}
+	var merged, row map[string]json.RawMessage
+	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged), json.Unmarshal([]byte(a.Attributes), &row)); err != nil {
+		return command.UserFields{}, err
+	}
+	named := merged["name"] != nil || merged["displayName"] != nil && user.OwnName() != ""
+	// The provider looks users up by its own user name, but sign-in matches by it too: it must not bring another address in.
+	renames := a.email() != "" && a.email() == user.Email() || user.Email() == ""
+	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
+		switch attribute {
+		case "externalId":
+			return false
+		case "userName":
+			return !renames
+		case "emails":
+			return user.Email() != ""
+		case "name", "displayName":
+			return named || a.KeepAttributes
+		case "active", "schemas":
+			return true
+		}
+		return a.KeepAttributes
+	})
+	maps.Copy(merged, row)
+	schemas := []string{"urn:ietf:params:scim:schemas:core:2.0:User"}
+	for _, attribute := range slices.Sorted(maps.Keys(merged)) {
+		if strings.HasPrefix(attribute, "urn:") {
+			schemas = append(schemas, attribute)
+		}
+	}
+	merged["schemas"], _ = json.Marshal(schemas)    // Strings always marshal,
+	merged["active"], _ = json.Marshal(user.Active) // and so do booleans.
+	resource, err := json.Marshal(merged)
+	if err != nil {
+		return command.UserFields{}, err
+	}
+	fields, _, err := p.Resources.ReadUser(p.now(), resource)
+	return fields, err
+}
+
+// replace applies a change to a user, and returns the new record.
+func (p *Part) replace(user *directory.User, change *command.ReplaceUser) (*directory.User, error) {
+	change.ID, change.ExpectVersion = user.ID, user.Version
+	err := p.must(change)
+	user, _ = p.now().User(user.ID)
+	return user, err
+}
+
+func fieldsOf(u *directory.User) command.UserFields {
+	return command.UserFields{
+		Active: u.Active, UserName: u.UserName, UserNameKey: u.UserNameKey, ExternalID: u.ExternalID, DisplayName: u.DisplayName,
+		Emails: u.Emails, Attributes: u.Attributes.Text(),
+	}
+}

@@ -1,0 +1,65 @@
+package importer
+
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// Organization returns the existing organization that a request identifies, or nil, and the field that matched.
+func Organization(view *state.View, in *api.ImportOrganization) (found *directory.Organization, by string, err error) {
+	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
+		found = o.Record()
+		if matchOf(found, in) != "" || in.New != nil && in.New.Slug == found.Slug {
+			return found, "reference_id", nil
+		}
+		if others := knownAs(view, in, true); len(others) > 0 {
+			return nil, "", refuse("the id is that of organization %s, and %q is organization %s: correct one of them", found.Slug, in.KnownAs, others[0].Slug)
+		}
+		return found, "reference_id", nil
+	}
+	switch all := knownAs(view, in, in.ReferenceID == ""); len(all) {
+	case 0:
+		return nil, "", nil
+	case 1:
+		return all[0], matchOf(all[0], in), nil
+	default:
+		return nil, "", refuse("%q may mean %s or %s: name the organization by its id", in.KnownAs, all[0].Slug, all[1].Slug)
+	}
+}
+
+// knownAs lists the organizations that in.KnownAs matches. Those with a reference id are included only if referenced is set. A name
+// counts only if nothing else matches.
+func knownAs(view *state.View, in *api.ImportOrganization, referenced bool) []*directory.Organization {
+	var exact, named []*directory.Organization
+	for o := range view.Organizations() {
+		switch by := matchOf(o.Record(), in); {
+		case by == "" || !referenced && o.Record().ReferenceID != "":
+		case by == "name":
+			named = append(named, o.Record())
+		default:
+			exact = append(exact, o.Record())
+		}
+	}
+	if len(exact) > 0 {
+		return exact
+	}
+	return named
+}
+
+// matchOf returns the field of an organization that in.KnownAs matches, or "".
+func matchOf(org *directory.Organization, in *api.ImportOrganization) string {
+	switch key := directory.Fold(in.KnownAs); {
+	case key == "":
+		return ""
+	case key == string(org.ID):
+		return "id"
+	case key == org.Slug:
+		return "slug"
+	case in.KnownAs == org.ReferenceID:
+		return "reference_id"
+	case !in.IgnoreNames && key == directory.Fold(org.Name):
+		return "name"
+	}
+	return ""
+}

@@ -1,0 +1,93 @@
+package fsm
+
+import (
+	"slices"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// withUnverified returns a ledger in which user 1 was imported with an unverified address and a link, and has signed in through it. A
+// second link did not come with the address.
+func withUnverified(t *testing.T) *ledger {
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.acme(0)
+	l.do("acme", &command.PutConnection{
+		ID: "other", Issuer: "https://other.example", ClientID: "client", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
+	user := invited(1)
+	user.EmailUnverified = true
+	l.do("acme", &command.Import{Steps: []command.Payload{
+		user,
+		&command.PutLink{Connection: "connection", Subject: string(userID(1)), User: userID(1), Unverified: true},
+		&command.PutLink{Connection: "other", Subject: "own", User: userID(1)},
+	}})
+	l.do("acme", l.signIn(1, 1))
+	l.fsm = reborn(t, l.fsm)
+	return l
+}
+
+func (l *ledger) wantUnverified(unverified bool, links ...directory.ConnectionID) {
+	l.Helper()
+	o := l.organization("acme")
+	user, _ := o.User(userID(1))
+	var got []directory.ConnectionID
+	for link := range o.LinksOf(user.ID) {
+		got = append(got, link.Connection)
+	}
+	_, signedIn := l.fsm.View().Session(number(1))
+	if user.EmailUnverified != unverified || o.Record().Verifies(user) == unverified || !slices.Equal(got, links) || signedIn && len(links) < 2 {
+		l.Errorf("unverified: %t, links: %q, signed in: %t; want %t and %q", user.EmailUnverified, got, signedIn, unverified, links)
+	}
+	if err := l.fsm.View().Check(); err != nil {
+		l.Error(err)
+	}
+}
+
+func TestUnverified_takeoverDropsOnlyItsLinks(t *testing.T) {
+	for name, takeover := range map[string]func(*ledger) command.Payload{
+		"SCIM": func(*ledger) command.Payload {
+			return &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), Adopt: true}
+		},
+		"conversion": func(*ledger) command.Payload {
+			return &command.ConvertUsers{IDs: []directory.ResourceID{userID(1)}, To: directory.SourceSCIM}
+		},
+		"a code by email": func(l *ledger) command.Payload {
+			signIn := l.local(2, fields(1, true).UserName)
+			signIn.User = userID(1)
+			return signIn
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := withUnverified(t)
+			l.wantUnverified(true, "connection", "other")
+			l.do("acme", takeover(l))
+			l.wantUnverified(false, "other")
+		})
+	}
+}
+
+func TestUnverified_staysWithTheAddress(t *testing.T) {
+	l := withUnverified(t)
+	renamed := fields(1, true)
+	renamed.DisplayName = "Another name"
+	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: renamed})
+	l.wantUnverified(true, "connection", "other")
+	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: fields(2, true)})
+	l.wantUnverified(false, "connection", "other")
+	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: fields(1, true)})
+	l.wantUnverified(true, "connection", "other")
+	l.do("acme", &command.DeleteUser{ID: userID(1)})
+	l.fsm = reborn(t, l.fsm)
+	l.do("acme", &command.RestoreUser{ID: userID(1)})
+	l.wantUnverified(true)
+}
+
+func TestUnverified_linksStayOnceTheSourceVerifies(t *testing.T) {
+	l := withUnverified(t)
+	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), VerifyEmail: true})
+	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), Adopt: true})
+	l.wantUnverified(false, "connection", "other")
+}

@@ -1,0 +1,188 @@
+package importfile
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// outcomeOf describes what becomes of the only row of a table.
+func outcomeOf(options Options, table string) string {
+	p, err := tryRead(options, table)
+	switch {
+	case err != nil:
+		return "stops"
+	case slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.Refused }):
+		return "refused"
+	case len(p.Organizations) == 0:
+		return "skipped"
+	case strings.Contains(requests(p), `"active":false`):
+		return "inactive"
+	case p.Organizations[0].People[0].unverified():
+		return "unverified"
+	}
+	return "active"
+}
+
+// wantOutcomes checks tables with an address and further columns, given as "headers=cells".
+func wantOutcomes(t *testing.T, options Options, want map[string][]string) {
+	t.Helper()
+	for outcome, cases := range want {
+		for _, c := range cases {
+			headers, cells, _ := strings.Cut(c, "=")
+			if got := outcomeOf(options, "email,"+headers+"\nann@acme.example,"+cells+"\n"); got != outcome {
+				t.Errorf("%s: %s, want %s", c, got, outcome)
+			}
+		}
+	}
+}
+
+func withColumns(t *testing.T, flags ...string) Options {
+	t.Helper()
+	options := acme
+	for _, flag := range flags {
+		name, header, _ := strings.Cut(flag, "=")
+		if err := options.Column(name, header); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return options
+}
+
+func TestTable_statesOfDirectoryExportsAreRead(t *testing.T) {
+	for _, table := range []string{
+		"displayName,mail,id,accountEnabled,state,onPremisesSyncEnabled\nAnn,ann@acme.example,1,False,NO,False\n",
+		"First Name [Required],Email Address [Required],Status [READ ONLY],2sv Enrolled [READ ONLY],New Status [UPLOAD ONLY]\nAnn,ann@acme.example,Suspended,False,\n",
+		"Block credential,DirSyncEnabled,User principal name,Soft deletion time stamp,Password never expires\nTrue,False,ann@acme.example,,True\n",
+	} {
+		if got := outcomeOf(acme, table); got != "inactive" {
+			t.Errorf("%s: %s", table, got)
+		}
+		open := strings.NewReplacer("1,False", "1,True", "Suspended", "Active", "\nTrue", "\nFalse").Replace(table)
+		if got := outcomeOf(acme, open); got != "active" {
+			t.Errorf("%s: %s", open, got)
+		}
+	}
+}
+
+func TestTable_unreadStateColumnStopsTheImport(t *testing.T) {
+	wantOutcomes(t, acme, map[string][]string{
+		"stops": {
+			"is_banned=1", "Account Status=on hold", "canLogin=false", "terminated_on=2024-01-05", "valid_until=2020-01-01", "state=suspended",
+			"account_non_locked=false", "Zustand=gesperrt", "is_verified=no", "active,lifecycle=true,DEPROVISIONED",
+		},
+		"active": {
+			"is_banned=0", "banned_at=", "Account Status=Active", "state=CA", "mfa_enabled=false", "mfa=disabled", "last_active_at=", "marital_status=single",
+			"account_non_locked=true", "created_at=2024-01-05",
+		},
+		"inactive": {"disabled,disabled_reason=true,left", "active,status=true,suspended", "blocked,locked=0,1"},
+	})
+	_, err := tryRead(acme, "email,is_banned\na@a.example,0\nb@a.example,1\n")
+	if text := fmt.Sprint(err); !strings.Contains(text, `line 3 has "1"`) || !strings.Contains(text, `--column "is_banned="`) {
+		t.Error(err)
+	}
+	wantOutcomes(t, withColumns(t, "is_banned="), map[string][]string{"active": {"is_banned=1"}})
+	wantOutcomes(t, withColumns(t, "active="), map[string][]string{"active": {"status=suspended"}})
+	wantOutcomes(t, withColumns(t, "disabled=is_banned"), map[string][]string{"inactive": {"is_banned=1"}, "stops": {"is_banned,locked=0,1"}})
+	wantOutcomes(t, withColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{"inactive": {"is_banned,locked=0,1", "is_banned,locked=1,0"}})
+}
+
+func TestTable_flagsAreBooleansOrTimes(t *testing.T) {
+	wantOutcomes(t, acme, map[string][]string{
+		"active": {
+			"deleted_at=0000-00-00 00:00:00", "deleted_at=null", "deleted_at=0001-01-01T00:00:00Z", "deleted_at=0001-01-01 00:00:00 +0000 UTC",
+			"deleted_at=1/1/0001 12:00:00 AM", "disabled=ONWAAR", "disabled=None", "disabled=-",
+		},
+		"skipped":  {"deleted_at=2024-01-05 10:00:00+01", "deleted_at=1704448800", "deleted_at=1/5/2024 3:02:11 PM", `deleted_at="Jan 5, 2024"`, "deleted_at=45296"},
+		"inactive": {"disabled=WAAR", "disabled_at=05.01.2024", "disabled_at=5-Jan-24", "suspended=suspended"},
+		"refused":  {"status=-1", "disabled=-1", "disabled=perhaps", "deleted=2", "disabled=active", "active=null"},
+	})
+}
+
+func TestTable_oktaStates(t *testing.T) {
+	wantOutcomes(t, acme, map[string][]string{
+		"active":   {"status=ACTIVE", "status=PASSWORD_EXPIRED", "status=RECOVERY", "status=Password reset"},
+		"inactive": {"status=DEPROVISIONED", "status=SUSPENDED", "status=LOCKED_OUT", "status=STAGED", "status=PROVISIONED", "status=Pending user action"},
+	})
+}
+
+func TestTable_unverifiedAddresses(t *testing.T) {
+	wantOutcomes(t, acme, map[string][]string{
+		"unverified": {"email_verified=false", "email_verified_at=", "verified_email_addresses=other@acme.example", "unverified_email_addresses=x@a.example|ANN@acme.example"},
+		"active":     {"email_verified=true", "confirmed_at=2024-01-05", "verified_email_addresses=ann@acme.example", "unverified_email_addresses=x@a.example"},
+		"refused":    {"email_verified=perhaps"},
+	})
+	wantOutcomes(t, Options{Organization: "acme", TrustEmails: true}, map[string][]string{"active": {"email_verified=false"}})
+}
+
+func TestTable_apostropheOfAWholeColumnIsRemoved(t *testing.T) {
+	const plain = "user_id,email,family_name\nauth0|1,ann@acme.example,Lee\nauth0|2,gerard@acme.example,'t Hooft\n"
+	const escaped = "user_id,email,family_name\n\"'auth0|1\",\"'ann@acme.example\",\"'Lee\"\n\"'auth0|2\",\"'gerard@acme.example\",\"''t Hooft\"\n"
+	want := requests(read(t, acme, plain))
+	if got := requests(read(t, acme, escaped)); got != want || !strings.Contains(want, `"'t Hooft"`) {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+	if alone := requests(read(t, acme, "email,family_name\ngerard@acme.example,'t Hooft\n")); !strings.Contains(alone, `"'t Hooft"`) {
+		t.Error(alone)
+	}
+}
+
+func TestList_arrays(t *testing.T) {
+	for cell, want := range map[string][]string{
+		`{NULL}`: nil, `{}`: nil, `[null]`: nil, `null`: nil, `{"NULL",A}`: {"NULL", "A"}, `{Sales,EMEA|North}`: {"Sales", "EMEA|North"},
+		`{"The \"A\" team","a,b","c\\d"}`: {`The "A" team`, "a,b", `c\d`}, `{{A,B},{C,NULL}}`: {"A", "B", "C"},
+		`["A;B","C \"D\""]`: {"A;B", `C "D"`}, `['A', 'B']`: {"A", "B"}, `A,B;C`: {"A,B", "C"},
+	} {
+		if got := list(cell); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", cell, got, want)
+		}
+	}
+	wantOutcomes(t, acme, map[string][]string{"refused": {"groups=System.Object[]", "roles=System.String[]", "team=[object Object]"}})
+}
+
+// FuzzList checks that names survive PostgreSQL's quoting, and that no cell yields an empty name.
+func FuzzList(f *testing.F) {
+	for _, seed := range []string{`a"b`, `{a,\`, "NULL", `["a",null]`} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, cell string) {
+		if slices.Contains(list(cell), "") {
+			t.Errorf("%q has an empty name", cell)
+		}
+		cell = strings.ToValidUTF8(cell, "")
+		quoted := `{"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(cell) + `"}`
+		if got := postgresArray(quoted); !slices.Contains(got, cell) {
+			t.Errorf("%s: %q", quoted, got)
+		}
+	})
+}
+
+func TestTable_clerkExport(t *testing.T) {
+	p := read(t, acme, "id,first_name,username,primary_email_address,verified_email_addresses,unverified_email_addresses,unverified_phone_numbers\n"+
+		"user_1,Ann,ann,ann@acme.example,ann@acme.example,old@acme.example,+15550100\nuser_2,Bob,bob,bob@acme.example,,bob@acme.example,\n")
+	people := p.Organizations[0].People
+	if len(people) != 2 || people[0].name != "ann@acme.example" || people[0].unverified() || !people[1].unverified() {
+		t.Error(requests(p))
+	}
+	if both := read(t, acme, "email,primary_email_address\na@a.example,b@a.example\n"); both.Organizations[0].People[0].name != "a@a.example" {
+		t.Error(requests(both))
+	}
+}
+
+func TestRead_otherJSONIsNotSCIM(t *testing.T) {
+	for _, content := range []string{
+		`[{"id":"1","username":"ann@acme.example","enabled":false}]`, `[{"id":"1","username":"ann@acme.example"}]`,
+		`[{"id":"1","displayName":"Ann","mail":"ann@acme.example","accountEnabled":false}]`, `{"totalResults":1,"users":[{"id":"1"}]}`,
+	} {
+		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), "neither") {
+			t.Errorf("%s: %v", content, err)
+		}
+	}
+	p := read(t, acme, `{"Resources":[{"id":"1","username":"a","enabled":false},{"id":"2","username":"b","enabled":true}]}`,
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"id":"3","UserName":"c","shoe":4}`, `{"totalResults":0}`)
+	if findings, _ := json.Marshal(p.Findings); len(p.Organizations[0].People) != 2 || !strings.Contains(string(findings), "enabled") {
+		t.Errorf("%s\n%s", requests(p), findings)
+	}
+}

@@ -1,0 +1,78 @@
+package importfile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// realmFlow is as much of Keycloak's AuthenticationFlowRepresentation as is read.
+type realmFlow struct {
+	Alias                    string
+	AuthenticationExecutions []realmStep
+}
+
+// realmStep is an authenticator or a subflow.
+type realmStep struct {
+	Authenticator, FlowAlias, Requirement string
+	Priority                              int
+}
+
+const createUserStep = "idp-create-user-if-unique"
+
+// passiveSteps never turn a new user away.
+var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
+
+// newcomerCondition returns why Keycloak may not have admitted every new user of a provider, or "" if the export shows that it did.
+func (r *realm) newcomerCondition(p *realmProvider) string {
+	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
+	switch creates, passes := r.runFlow(flow, make(map[string]bool)); {
+	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
+		return "Keycloak required a claim at every sign-in, which is not checked here: restrict the application at the provider"
+	case p.PostBrokerLoginFlowAlias != "":
+		return fmt.Sprintf("Keycloak ran the flow %q after every sign-in, which is not run here: enforce its conditions at the provider", p.PostBrokerLoginFlowAlias)
+	case !creates || !passes:
+		return fmt.Sprintf("the export does not show that the flow %q admits every new user", flow)
+	}
+	return ""
+}
+
+// runFlow follows a flow as a new user would. It reports whether the flow creates the user, and whether it has only steps that everybody
+// passes.
+func (r *realm) runFlow(alias string, seen map[string]bool) (creates, passes bool) {
+	i := slices.IndexFunc(r.AuthenticationFlows, func(f realmFlow) bool { return f.Alias == alias })
+	if i < 0 || seen[alias] {
+		return false, false
+	}
+	seen[alias] = true
+	for _, step := range r.AuthenticationFlows[i].effectiveSteps() {
+		created, passed := step.Authenticator == createUserStep, step.Authenticator == createUserStep || slices.Contains(passiveSteps, step.Authenticator)
+		if step.FlowAlias != "" {
+			created, passed = r.runFlow(step.FlowAlias, seen)
+		}
+		if !passed {
+			return false, false
+		}
+		creates = creates || created && step.Requirement != "CONDITIONAL"
+	}
+	return creates, true
+}
+
+// effectiveSteps returns the steps that Keycloak runs. It ignores alternatives beside a required step, and otherwise tries the first one first.
+func (f *realmFlow) effectiveSteps() []realmStep {
+	var required, alternatives []realmStep
+	for _, step := range f.AuthenticationExecutions {
+		switch step.Requirement {
+		case "DISABLED":
+		case "ALTERNATIVE":
+			alternatives = append(alternatives, step)
+		default:
+			required = append(required, step)
+		}
+	}
+	if len(required) > 0 || len(alternatives) == 0 {
+		return required
+	}
+	return []realmStep{slices.MinFunc(alternatives, func(a, b realmStep) int { return cmp.Compare(a.Priority, b.Priority) })}
+}

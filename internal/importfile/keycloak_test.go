@@ -1,0 +1,135 @@
+package importfile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const standardFlows = `[
+	{"alias":"first broker login","authenticationExecutions":[{"authenticator":"idp-review-profile","requirement":"REQUIRED"},
+		{"flowAlias":"create or link","requirement":"REQUIRED"},{"flowAlias":"organization","requirement":"CONDITIONAL"}]},
+	{"alias":"create or link","authenticationExecutions":[{"flowAlias":"link","requirement":"ALTERNATIVE","priority":20},
+		{"authenticator":"idp-create-user-if-unique","requirement":"ALTERNATIVE","priority":10}]},
+	{"alias":"link","authenticationExecutions":[{"authenticator":"idp-confirm-link","requirement":"REQUIRED"}]},
+	{"alias":"organization","authenticationExecutions":[{"authenticator":"conditional-user-configured","requirement":"REQUIRED"},
+		{"authenticator":"idp-add-organization-member","requirement":"REQUIRED"}]}]`
+
+func realmWith(provider, flows string) string {
+	return `{"realm":"a","identityProviders":[{"alias":"p","providerId":"oidc",` + provider + `}],"authenticationFlows":` + flows + `}`
+}
+
+func wantNote(t *testing.T, p *Plan, what, why string) {
+	t.Helper()
+	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.What == what && strings.Contains(f.Why, why) }) {
+		t.Errorf("nothing says %q of %s: %+v", why, what, p.Findings)
+	}
+}
+
+func TestKeycloak_justInTimeOnlyWithoutConditions(t *testing.T) {
+	const plain = `"config":{"issuer":"https://idp.example","filteredByClaim":"false"}`
+	flows := func(old, next string) string { return strings.Replace(standardFlows, old, next, 1) }
+	if p := read(t, acme, realmWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
+		t.Errorf("the standard flow: %+v", p.Findings)
+	}
+	for name, realm := range map[string]string{
+		"a claim filter":       realmWith(strings.Replace(plain, "false", "true", 1), standardFlows),
+		"a flow after sign-in": realmWith(plain+`,"postBrokerLoginFlowAlias":"otp"`, standardFlows),
+		"another flow":         realmWith(plain+`,"firstBrokerLoginFlowAlias":"link"`, standardFlows),
+		"the realm's flow":     realmWith(plain, standardFlows+`,"firstBrokerLoginFlow":"link"`),
+		"no flows":             realmWith(plain, "[]"),
+		"creation is disabled": realmWith(plain, flows(`"ALTERNATIVE","priority":10`, `"DISABLED"`)),
+		"creation is ignored":  realmWith(plain, flows(`"ALTERNATIVE","priority":20`, `"REQUIRED"`)),
+		"a further step":       realmWith(plain, flows("idp-add-organization-member", "deny-access-authenticator")),
+		"a cycle":              realmWith(plain, flows(`"flowAlias":"organization"`, `"flowAlias":"first broker login"`)),
+		"manual membership":    realmWith(plain+`,"organizationLinks":[{"autoMembership":false}]`, standardFlows),
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := read(t, acme, realm)
+			if p.Organizations[0].Connections[0].JustInTime {
+				t.Error("just_in_time is on")
+			}
+			wantNote(t, p, "p", "just_in_time off")
+		})
+	}
+}
+
+func TestKeycloak_eachConnectionGetsItsDomains(t *testing.T) {
+	p := read(t, Options{}, `{"realm":"a","identityProviders":[
+		{"alias":"parent","providerId":"oidc","config":{"issuer":"https://a.example"}},
+		{"alias":"child","providerId":"oidc","config":{"issuer":"https://b.example"}},
+		{"alias":"old","providerId":"oidc","config":{"issuer":"https://d.example","kc.org.domain":"D.example"}}],
+		"organizations":[{"id":"o","alias":"acme","identityProviders":[{"alias":"parent"},{"alias":"old"}],"domains":[
+			{"name":"a.example","identityProviderAlias":"parent"},{"name":"b.example","identityProviderAlias":"child"},
+			{"name":"c.example","identityProviderAlias":"child"},{"name":"d.example"}]}]}`)
+	var got []string
+	for _, c := range p.Organizations[0].Connections {
+		got = append(got, fmt.Sprint(c.What, c.Domains))
+	}
+	if want := []string{"parent[a.example]", "child[b.example c.example]", "old[d.example]"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestKeycloak_ldapUsersOnlyOnRequest(t *testing.T) {
+	const realm = `{"realm":"a","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federationLink":"ldap-1"}]}`
+	p := read(t, acme, realm)
+	if wantNote(t, p, "ann", "--ldap-users"); len(p.Organizations[0].People) != 0 {
+		t.Error(requests(p))
+	}
+	p = read(t, Options{Organization: "acme", LDAPUsers: true}, realm)
+	if wantNote(t, p, "ann", "no longer controls"); len(p.Organizations[0].People) != 1 {
+		t.Error(requests(p))
+	}
+}
+
+const twoCustomers = `{"realm":"a",
+	"groups":[{"id":"g1","name":"Merger","realmRoles":["admin"]},{"id":"g2","name":"Unused"}],
+	"organizations":[{"id":"o1","alias":"one","members":[{"username":"ann"},{"username":"both"}]},
+		{"id":"o2","alias":"two","members":[{"username":"both"},{"username":"lost"}]}],
+	"users":[{"id":"1","username":"both","email":"both@a.example","enabled":true,"groups":["/Merger"]},
+		{"id":"2","username":"ann","email":"ann@a.example","enabled":true,"groups":["/Merger"]}]}`
+
+func TestKeycloak_groupsStayWithTheirCustomer(t *testing.T) {
+	p := read(t, acme, twoCustomers)
+	one, two, usual := p.Organizations[0], p.Organizations[1], p.Organizations[2]
+	if len(one.Teams) != 1 || len(one.People[0].In) != 1 || len(two.Teams)+len(usual.Teams) != 0 {
+		t.Error(requests(p))
+	}
+	wantNote(t, p, "both", "without group /Merger in two")
+}
+
+func TestKeycloak_reportsGroupRolesAndMissingMembers(t *testing.T) {
+	p := read(t, Options{}, twoCustomers)
+	wantNote(t, p, "Merger", "roles of a group")
+	wantNote(t, p, "lost", "in no users file")
+}
+
+func TestKeycloak_disabledRealmStops(t *testing.T) {
+	if _, err := tryRead(acme, `{"realm":"a","users":[]}`, `{"realm":"a","enabled":false}`); err == nil || !strings.Contains(err.Error(), "disabled") {
+		t.Error(err)
+	}
+}
+
+func TestKeycloak_unverifiedAddressSelectsNoOtherRow(t *testing.T) {
+	p := read(t, acme, "email,role\nann@acme.example,owner\n", `{"realm":"a","users":[
+		{"id":"1","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true},
+		{"id":"2","username":"cy@acme.example","emailVerified":true,"enabled":true}]}`)
+	people := p.Organizations[0].People
+	if wantNote(t, p, "mallory", "unverified"); len(people) != 2 || people[0].ReferenceID != "" || !people[1].unverified() {
+		t.Error(requests(p))
+	}
+}
+
+func TestKeycloak_providerOnlySurvives(t *testing.T) {
+	p := read(t, acme, "id,email,role\n1,ann@acme.example,admin\n", `{"realm":"a","identityProviders":[
+		{"alias":"oidc","providerId":"oidc","config":{"issuer":"https://idp.example"}},{"alias":"saml","providerId":"saml"},{"alias":"hub","providerId":"github"}],
+		"users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"oidc","userId":"s"}]},
+			{"id":"2","username":"bob","email":"bob@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"saml","userId":"s"}]},
+			{"id":"3","username":"cy","email":"cy@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"hub","userId":"s"}]}]}`)
+	people := p.Organizations[0].People
+	if ann := people[0]; !ann.ProviderOnly || len(ann.Accounts) != 1 || !people[1].ProviderPending || people[2].ProviderPending {
+		t.Error(requests(p))
+	}
+}

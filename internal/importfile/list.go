@@ -1,0 +1,71 @@
+package importfile
+
+import (
+	"encoding/json"
+	"strings"
+
+	"domicile/internal/text"
+)
+
+// list reads a cell with several names, which may be an array of PostgreSQL or JSON.
+func list(cell string) (names []string) {
+	var elements []string
+	switch first, last := cell[:min(len(cell), 1)], cell[max(len(cell)-1, 0):]; {
+	case strings.EqualFold(cell, "null"):
+	case first == "{" && last == "}":
+		elements = postgresArray(cell)
+	case first == "[" && last == "]":
+		if json.Unmarshal([]byte(cell), &elements) != nil {
+			elements = separated(cell[1 : len(cell)-1])
+		}
+	default:
+		elements = separated(cell)
+	}
+	for _, element := range elements {
+		if name, _ := text.Name(element); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// separated splits a cell outside of quotation marks. Commas count only if there is no other separator.
+func separated(cell string) (elements []string) {
+	separators, quoted := ",", false
+	if strings.ContainsAny(cell, ";|\n") {
+		separators = ";|\n"
+	}
+	begins := 0
+	for i, r := range cell + separators[:1] {
+		if quoted = quoted != (r == '"'); i == len(cell) || !quoted && strings.ContainsRune(separators, r) {
+			elements, begins = append(elements, cell[begins:i]), i+1
+		}
+	}
+	return elements
+}
+
+// postgresArray returns the elements of an array of any dimension, without those that are NULL.
+func postgresArray(cell string) (elements []string) {
+	var element strings.Builder
+	quoted, escaped, literal := false, false, false
+	for _, r := range cell {
+		switch {
+		case escaped:
+			element.WriteRune(r)
+			escaped = false
+		case r == '\\':
+			escaped, literal = true, true
+		case r == '"':
+			quoted, literal = !quoted, true
+		case !quoted && strings.ContainsRune("{,}", r):
+			if literal || !strings.EqualFold(strings.TrimSpace(element.String()), "NULL") {
+				elements = append(elements, element.String())
+			}
+			element.Reset()
+			literal = false
+		default:
+			element.WriteRune(r)
+		}
+	}
+	return elements
+}
