@@ -6,6 +6,8 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	format "domicile/fsm/record"
+	"domicile/fsm/wire"
 )
 
 // withUnverified returns a ledger in which user 1 was imported with an unverified address and a link, and has signed in through it. A
@@ -90,4 +92,15 @@ func TestUnverified_linksStayOnceTheSourceVerifies(t *testing.T) {
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), VerifyEmail: true})
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), Adopt: true})
 	l.wantUnverified(false, "connection", "other")
+}
+
+func TestUnverified_eventRowKeepsTheMark(t *testing.T) {
+	for _, unverified := range []bool{false, true} {
+		var w wire.Writer
+		format.EventRow(wire.Into(&w), &directory.EventRow{User: &directory.User{EmailUnverified: unverified}, Role: directory.RoleOwner})
+		got := wire.Read(wire.NewReader(string(w.Bytes())), format.EventRow)
+		if got.User.EmailUnverified != unverified || got.Role != directory.RoleOwner {
+			t.Errorf("unverified %t: got %+v with %+v", unverified, got, got.User)
+		}
+	}
 }

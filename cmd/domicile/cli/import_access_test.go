@@ -248,8 +248,9 @@ func TestMove_namesPeopleWhoWereImportedTwice(t *testing.T) {
 	two.run("org", "create", "beta")
 	one.imports(0, realm, "--organization", "acme")
 	two.run("import", realm, "--organization", "beta")
-	one.consent("us")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file}
+	one.fails(1, "an owner has to consent", move...)
+	one.consent("us")
 	one.fails(1, bobID+" (in beta)", move...)
 	two.run("user", "delete", "beta", bobID, "--erase", "--yes")
 	one.run(move...)
