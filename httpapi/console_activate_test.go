@@ -10,12 +10,12 @@ import (
 func TestConsole_activatesAnInactivePerson(t *testing.T) {
 	o := newOffice(t)
 	e := o.estate("acme")
-	id := e.make("/users", `{"email":"ann@acme.example"}`)
+	id := e.make("/users", `{"email":"lee@acme.example"}`)
 	if got := o.do(ask{method: "PATCH", path: e.path + "/users/" + id, body: `{"active":false}`}); got.status != http.StatusOK {
 		t.Fatalf("deactivated: %d\n%s", got.status, got.body)
 	}
 	const button = `value="activate"`
-	if got := e.send("/people/"+id, url.Values{"do": {"save"}, "display_name": {"Ann"}}); !strings.Contains(got.body, button) {
+	if got := e.send("/people/"+id, url.Values{"do": {"save"}, "display_name": {"Lee"}}); !strings.Contains(got.body, button) {
 		t.Errorf("saving a name has activated her, or the page has no button: %d\n%s", got.status, got.body)
 	}
 	if got := e.send("/people/"+id, url.Values{"do": {"activate"}, "active": {"true"}}); got.status != http.StatusOK || strings.Contains(got.body, button) {
