@@ -269,10 +269,9 @@ func (s *Service) signOutFormer(ctx context.Context, at api.At, o *state.Organiz
 	return nil
 }
 
-// deleteOrganization removes an organization and everything in it. Errors: KindNotFound.
+// deleteOrganization removes an organization and everything in it, after saving a copy. Errors: KindNotFound.
 func (s *Service) deleteOrganization(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.DeleteOrganization{})
-	return api.None{}, err
+	return api.None{}, s.recovery.Delete(ctx, at)
 }
 
 // maxPrincipal bounds the name of a connection's principal, in bytes.

@@ -60,6 +60,7 @@ type Service struct {
 	Webhooks *webhook.Service
 	deps     Deps
 	access   *access.Service
+	recovery *recovery.Service
 	typed    *seal.Box  // seals secrets that forms bring along
 	cookies  *seal.Box  // seals those of browsers that links opened
 	backup   sync.Mutex // held while a backup is made
@@ -96,11 +97,11 @@ func New(deps Deps) (*Service, error) {
 		}),
 		operations: make(map[string]api.Bound),
 	}
-	recoveries := &recovery.Service{Ledger: books, Backups: deps.Backups, Take: s.Backup, Try: deps.Try, Now: deps.Now}
+	s.recovery = &recovery.Service{Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Try: deps.Try, Now: deps.Now}
 	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Try: deps.Try, Now: deps.Now}
 	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
 	brands := brand.Service{Ledger: books}
-	for _, operation := range slices.Concat(s.Operations(), recoveries.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {
+	for _, operation := range slices.Concat(s.Operations(), s.recovery.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {
 		s.operations[operation.ID] = operation
 	}
 	return s, nil

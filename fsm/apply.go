@@ -53,6 +53,7 @@ var table = map[command.Kind]applyFunc{
 	command.KindCreateOrganization:      on(createOrganization),
 	command.KindUpdateOrganization:      in(updateOrganization),
 	command.KindDeleteOrganization:      in(deleteOrganization),
+	command.KindFreezeOrganization:      in(freezeOrganization),
 	command.KindCreateToken:             in(createToken),
 	command.KindRevokeToken:             in(revokeToken),
 	command.KindPutConnection:           in(putConnection),
@@ -199,6 +200,9 @@ func (tx *applying) apply(c *command.Command) (command.Result, *directory.Error)
 		panic(fmt.Sprintf("no apply function for %s", c.Payload.Kind()))
 	}
 	if refusal := tx.moving(c.Payload.Kind()); refusal != nil {
+		return command.Result{}, refusal
+	}
+	if refusal := tx.deleting(c.Payload.Kind()); refusal != nil {
 		return command.Result{}, refusal
 	}
 	result, refusal := apply(tx, c.Payload)

@@ -71,10 +71,14 @@ func updateOrganization(tx *applying, o *state.Organization, p *command.UpdateOr
 	return tx.changed(old.Created), nil
 }
 
-func deleteOrganization(tx *applying, o *state.Organization, _ *command.DeleteOrganization) (command.Result, *directory.Error) {
-	if tx.state.Level() >= command.SeventhLevel {
-		tx.state.PutTombstone(o)
+func deleteOrganization(tx *applying, o *state.Organization, p *command.DeleteOrganization) (command.Result, *directory.Error) {
+	if refusal := tx.copyIsComplete(p); refusal != nil {
+		return command.Result{}, refusal
 	}
+	if tx.state.Level() >= command.SeventhLevel {
+		tx.state.PutTombstone(o, p.Copy, p.Frozen)
+	}
+	state.Freezes.Delete(tx.state, &directory.Freeze{Organization: tx.organizationID})
 	tx.state.DeleteOrganization(o)
 	tx.tellByHand(directory.AuditOrganizationDeleted, o.Record().Slug, "")
 	return tx.changed(o.Record().Created), nil

@@ -107,6 +107,7 @@ var replays = []replay{
 		"append_sync_log", "delete_user_2", "erase_user",
 	}},
 	{"replay_10_unverified", false, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
+	{"replay_10_deletion", false, []string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }

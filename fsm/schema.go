@@ -28,6 +28,11 @@ func putSchema(tx *applying, o *state.Organization, p *command.PutSchema) (comma
 	if had && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
+	if tx.state.Level() >= command.TenthLevel {
+		if refusal := directory.SchemaGrows(old.Document, p.Document); refusal != nil {
+			return command.Result{}, refusal
+		}
+	}
 	o.PutSchema(&directory.Schema{
 		URN: p.URN, Resource: p.Resource, Document: p.Document, Created: old.Created, Modified: tx.now, Version: tx.seq,
 	})

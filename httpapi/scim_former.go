@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/oidc/apps"
 	"domicile/scim"
 )
 
@@ -36,7 +37,11 @@ func (f formerPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // usualPath returns where a request belongs that asks for a SCIM endpoint below another base.
 func (f formerPaths) usualPath(r *http.Request, authorization string) (string, bool) {
-	segments := strings.Split(tidyPath(r.URL.Path), "/")
+	path := tidyPath(r.URL.Path)
+	if strings.HasPrefix(path, apps.PathVerify+"/") { // The rest is the path of a proxy's request, and 200 would let that request in.
+		return "", false
+	}
+	segments := strings.Split(path, "/")
 	var refused string
 	for i := max(1, len(segments)-2); i < len(segments); i++ { // the endpoint, and maybe an id behind it
 		if !slices.ContainsFunc(scimEndpoints, func(endpoint string) bool { return strings.EqualFold(endpoint, segments[i]) }) {

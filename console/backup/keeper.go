@@ -156,8 +156,8 @@ func (k *Keeper) prune(ctx context.Context, lineage Lineage) error {
 			own, unread[b] = append(own, b), err
 		}
 	}
-	var errs []error
-	names := abandoned(c.names, k.Identity.Region, k.Now())
+	names, errs := k.expiredCopies(ctx, c, lineage)
+	names = append(names, abandoned(c.names, k.Identity.Region, k.Now())...)
 	for _, b := range k.Retention.expired(own, k.Now()) {
 		if err := unread[b]; err != nil {
 			errs = append(errs, err)

@@ -55,6 +55,11 @@ const (
 	week = 7 * day
 )
 
+// longest returns the longest of the three periods.
+func (r Retention) longest() time.Duration {
+	return max(time.Duration(r.Hours)*time.Hour, time.Duration(r.Days)*day, time.Duration(r.Weeks)*week)
+}
+
 // expired returns the backups to delete. They are sorted newest first, and the newest always stays.
 func (r Retention) expired(files []Backup, now time.Time) (expired []Backup) {
 	type period struct {

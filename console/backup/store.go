@@ -86,9 +86,21 @@ var ErrBusy = errors.New("this node is making another backup")
 // Add creates a backup and verifies it. An invalid one is deleted. If the location belongs to an earlier ledger, the error is an
 // *EarlierError.
 func (s *Store) Add(ctx context.Context, now time.Time, take Take) (Backup, error) {
+	return s.addWithin(ctx, now, 0, take)
+}
+
+// maxAhead is how far AddAtOnce may date a backup in the future.
+const maxAhead = time.Minute
+
+// AddAtOnce is Add for a caller in the middle of a request. If this second has a backup already, it uses the next free one without waiting.
+func (s *Store) AddAtOnce(ctx context.Context, now time.Time, take Take) (Backup, error) {
+	return s.addWithin(ctx, now, maxAhead, take)
+}
+
+func (s *Store) addWithin(ctx context.Context, now time.Time, ahead time.Duration, take Take) (Backup, error) {
 	var made Backup
 	err := s.within(ctx, runTimeout, func(ctx context.Context) (err error) {
-		made, err = s.add(ctx, now, take)
+		made, err = s.add(ctx, now, ahead, take)
 		return err
 	})
 	if err != nil {
@@ -97,7 +109,7 @@ func (s *Store) Add(ctx context.Context, now time.Time, take Take) (Backup, erro
 	return made, nil
 }
 
-func (s *Store) add(ctx context.Context, now time.Time, take Take) (Backup, error) {
+func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, take Take) (Backup, error) {
 	if !s.adding.TryLock() {
 		return Backup{}, ErrBusy
 	}
@@ -109,21 +121,28 @@ func (s *Store) add(ctx context.Context, now time.Time, take Take) (Backup, erro
 	now = now.UTC().Truncate(time.Second)
 	for has(c.backups, now) || c.kept(Backup{Name: nameOf(s.Identity.Region, now)}) { // The name is taken.
 		// Waiting keeps repeated requests from dating backups in the future.
-		if err := pause.For(ctx, time.Second); err != nil {
-			return Backup{}, err
+		if ahead -= time.Second; ahead < 0 {
+			if err := pause.For(ctx, time.Second); err != nil {
+				return Backup{}, err
+			}
 		}
 		now = now.Add(time.Second)
 	}
 	made := Backup{nameOf(s.Identity.Region, now), now}
+	return made, s.write(ctx, made, take)
+}
+
+// write creates a file and verifies it.
+func (s *Store) write(ctx context.Context, made Backup, take Take) error {
 	to, err := s.Place.Create(ctx, made.Name)
 	if err == nil {
 		defer to.Abort()
 		err = take(ctx, proving{to, func() error { return s.prove(ctx, made) }, func() error { return s.Place.Delete(ctx, made.Name) }})
 	}
 	if err != nil {
-		return Backup{}, fmt.Errorf("back up to %s: %w", s.Place, err)
+		return fmt.Errorf("back up to %s: %w", s.Place, err)
 	}
-	return made, nil
+	return nil
 }
 
 // has reports whether one of the backups was taken in the same second.

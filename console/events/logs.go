@@ -58,12 +58,22 @@ func (f *firstAfter) takeLogs(o *state.Organization, seq uint64) {
 func (f *firstAfter) takeAllLogs(view *state.View) {
 	f.take(ledger.Show(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
 	for o := range view.Organizations() {
-		seq := f.after.Seq
-		if move := view.Move(o.Record().ID); move.State == directory.MoveArrived { // earlier rows have positions of another cluster
-			seq = max(seq, move.Version)
-		}
-		f.takeLogs(o, seq)
+		f.takeLogs(o, sinceArrival(view, o, f.after.Seq))
 	}
+}
+
+// sinceArrival returns seq, or the seq of the organization's last arrival by a move if that is higher. Rows from before the arrival have
+// positions of another cluster.
+func sinceArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
+	if view.Tombstone(o.Record().ID).Arrived == 0 {
+		return seq
+	}
+	for row := range o.AuditFrom(seq) {
+		if row.Event == "organization.arrived" {
+			seq = row.Seq
+		}
+	}
+	return seq
 }
 
 func auditEvent(of *directory.Organization, place uint32, row *directory.AuditRow) Placed {

@@ -2,9 +2,10 @@ package recovery
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"strconv"
 
+	"domicile/console/ledger"
 	"domicile/console/move"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -12,23 +13,88 @@ import (
 	"domicile/internal/api"
 )
 
-// remake restores a deleted organization from its archive, in one command. If there is not enough time for all parts, it counts the remaining
-// ones, and the view has no organization yet.
-func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*state.View, error) {
+// findDeleted returns the tombstone of a deleted organization that has a copy. A slug stands for the last one that was deleted with it.
+func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
+	exists := func(id directory.OrganizationID) bool {
+		_, ok := view.Organization(id)
+		return ok
+	}
+	id := directory.OrganizationID(name)
+	for row := range view.RegionAudit() {
+		if row.Event == directory.AuditOrganizationDeleted && row.Subject == name && !exists(row.Organization) {
+			id = row.Organization
+			break
+		}
+	}
+	_, slugExists := view.OrganizationBySlug(name)
+	switch tombstone := view.Tombstone(id); {
+	case exists(id) || slugExists && tombstone.Deleted == 0:
+		return nil, directory.Errorf(directory.KindInvalid, "backup", "the organization is not deleted; name a backup to restore it from")
+	case tombstone.Deleted == 0:
+		return nil, ledger.NoOrganization(id)
+	case tombstone.Copy == "":
+		return nil, directory.Errorf(directory.KindConflict, "backup", "no copy was saved when the organization was deleted; name a backup to restore it from")
+	default:
+		return tombstone, nil
+	}
+}
+
+// undelete brings a deleted organization back from its copy, or from the backup if there is none. If there is not enough time for all
+// parts of it, it counts the remaining ones, and the view has no organization yet.
+func (r *recovery) undelete(ctx, reading context.Context, then side, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.Move(id).Refusal(); refusal != nil {
 		return nil, refusal
 	}
+	tombstone := now.Tombstone(id)
+	saved, ok, err := r.openCopy(reading, then, tombstone)
+	if err != nil {
+		return nil, err
+	}
+	r.extendDeadline()
+	if ok {
+		if err := sameOrigin(then.Organization, saved.Organization); err != nil {
+			return nil, err
+		}
+		r.copy = tombstone.Copy
+		fork, o := saved.region.Draft(saved.Organization)
+		return r.arrive(ctx, fork, o, now)
+	}
 	if len(r.Parts) > 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization comes back whole, not in part")
 	}
-	tombstone := now.Tombstone(id)
-	if tombstone.Deleted == 0 || then.region.Level() < command.SeventhLevel || then.region.At() < tombstone.Arrived {
-		return nil, directory.Errorf(directory.KindConflict, "backup",
-			"nobody knows who was erased since this backup, so a deleted organization cannot come back from it; name a newer backup")
+	if err := mayStandIn(then, tombstone); err != nil {
+		return nil, err
 	}
+	r.WithoutUndo = true // A deleted organization has nothing to lose.
 	fork, o := then.region.Draft(then.Organization)
-	withoutRevoked(fork, o, tombstone, now)
+	r.done.Doubts = withoutRevoked(fork, o, tombstone, now)
+	return r.arrive(ctx, fork, o, now)
+}
+
+// openCopy returns the copy of a deleted organization, unless none was saved or it has expired. Other failures are errors: continuing
+// without a copy that still exists would lose data.
+func (r *recovery) openCopy(ctx context.Context, then side, t *directory.Tombstone) (saved side, ok bool, err error) {
+	file, ok := r.service.Backups.CopyNamed(t.Copy)
+	if !ok {
+		return side{}, false, nil
+	}
+	if saved = then; file.Name != r.done.Backup.Name {
+		saved, err = r.service.open(ctx, file, string(t.Organization))
+	}
+	switch kind := directory.KindOf(err); {
+	case kind == directory.KindNotFound:
+		return side{}, false, nil
+	case kind == directory.KindConflict, err == nil && saved.region.Seq() < t.Frozen:
+		return side{}, false, directory.Errorf(directory.KindConflict, "backup",
+			"%s, the copy of the deleted organization, cannot be read; try again, or move the file away to restore without it", file.Name)
+	}
+	return saved, err == nil, err
+}
+
+// arrive creates the organization from a draft, in one command.
+func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
+	id := o.Record().ID
 	lost := withoutTaken(fork, o, now)
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
@@ -42,10 +108,10 @@ func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*sta
 	parts, err := move.Parts(made, o, state.Whole, func(part directory.PartID, content []byte) (err error) {
 		switch _, staged := now.Part(id, part); {
 		case staged:
-		case r.late():
+		case !r.preview && r.late():
 			r.done.Left++
 		default:
-			now, err = r.take(ctx, r.at, now, &command.StagePart{ID: part, Content: string(content)})
+			now, err = r.commit(ctx, now, &command.StagePart{ID: part, Content: string(content)})
 		}
 		return err
 	})
@@ -53,7 +119,7 @@ func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*sta
 		return now, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
-	if now, err = r.take(ctx, r.at, now, &command.Arrive{Why: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
+	if now, err = r.commit(ctx, now, &command.Arrive{Why: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
 		return nil, err
 	}
 	r.done.Done++
@@ -62,53 +128,29 @@ func (r *recovery) remake(ctx context.Context, then side, now *state.View) (*sta
 			r.done.Gain++
 		}
 	}
-	r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: string(id), Name: o.Record().Slug}, "done", "")
+	r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: string(id), Name: o.Record().Slug, Widens: true, Fields: []api.RecoveryField{
+		{Field: "deleted", Current: "true", New: "false"}, {Field: "active_users", Current: "0", New: strconv.Itoa(r.done.Gain)},
+	}}, outcomeDone, "")
 	for _, name := range lost {
-		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, "refused", "another organization has this name now")
-	}
-	if root := then.Record().RootEmail; root != o.Record().RootEmail {
-		r.note(api.RecoveryStep{Part: "settings", Change: returns, Name: root}, "refused", "the root user was replaced after the backup; set the new one")
-	}
-	later := len(tombstone.Active)
-	for user := range o.AllUsers() {
-		if _, known := slices.BinarySearch(tombstone.Active, user.Number); known {
-			later--
-		}
-	}
-	if later > 0 {
-		r.note(api.RecoveryStep{Part: "people", Change: returns, Name: fmt.Sprint("added after the backup: ", later)}, "refused",
-			"use a newer backup, or start a full sync at the identity provider")
+		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
 	}
 	return now, nil
 }
 
-// withoutRevoked applies later erasures, deletions, deactivations and revocations to a backup. The ordinary plan then decides what is
-// restored.
-func withoutRevoked(fork *state.State, o *state.Organization, t *directory.Tombstone, now *state.View) {
-	fork.KeepCredentials(o, t)
-	for _, user := range slices.Collect(o.AllUsers()) {
-		_, active := slices.BinarySearch(t.Active, user.Number)
-		_, inactive := slices.BinarySearch(t.Inactive, user.Number)
-		switch {
-		case !active && !inactive || now.Erased(t.Organization, user.ID):
-			groups := slices.Collect(o.GroupsOf(user.Number))
-			fork.DeleteUser(o, user)
-			fork.ForgetCredentials(o, user.UserNameKey)
-			fork.PutDeleted(o, &directory.DeletedUser{
-				Organization: t.Organization, User: user, Groups: groups, Seq: fork.NextSeq(), Deleted: t.Deleted, Expires: t.Deleted + directory.DeletedLife,
-			})
-		case inactive && user.Active:
-			next := *user
-			next.Active, next.Version = false, fork.NextSeq()
-			next.Keep(documentOf(user, false))
-			o.PutUser(user, &next)
-		}
+// isTestCopy reports whether an organization is a copy for tests. Such a copy arrives without an audit log, so its arrival is the first row.
+func isTestCopy(o *state.Organization) bool {
+	for row := range o.AuditFrom(0) {
+		return row.Event == "organization.copied"
 	}
-	for _, deleted := range slices.Collect(o.DeletedUsers()) {
-		if now.Erased(t.Organization, deleted.User.ID) {
-			fork.EraseDeleted(o, deleted)
-		}
+	return false
+}
+
+// sameOrigin refuses the backup of a test copy for its original, and the reverse. The two have the same ids.
+func sameOrigin(then, now *state.Organization) error {
+	if isTestCopy(then) != isTestCopy(now) {
+		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other; name a newer backup")
 	}
+	return nil
 }
 
 const (
@@ -117,7 +159,7 @@ const (
 )
 
 // withoutTaken removes from a backup what other organizations have taken since, and what the region no longer has. It returns the affected slug,
-// domains and reference id.
+// domains, reference id and client ids.
 func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -140,6 +182,7 @@ func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lo
 	fork.PutOrganization(&record)
 	for _, connection := range slices.Collect(o.Connections()) {
 		if _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); taken {
+			lost = append(lost, connection.ClientID)
 			fork.DeleteConnection(o, connection)
 		}
 	}

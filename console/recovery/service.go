@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,16 +18,17 @@ import (
 	"domicile/internal/api"
 )
 
-// Service restores organizations from backups. It is safe for concurrent use. Its errors are *directory.Error.
+// Service deletes organizations, and restores them from backups. It is safe for concurrent use. Its errors are *directory.Error.
 type Service struct {
 	ledger.Ledger
 	Backups *backup.Store // nil: the region keeps none
 	Take    backup.Take
+	Write   func(io.Writer, *state.View) error // writes a view in the format of a backup
 	Try     access.Try
 	Now     func() time.Time
 
-	mu   sync.Mutex
-	last *opened // guarded by mu
+	mu     sync.Mutex
+	recent []*opened // guarded by mu
 }
 
 // opened is an organization as a backup has it. It is kept for the requests that come next: a large backup takes a while to read.
@@ -42,7 +44,8 @@ const (
 	openedLife = 10 * time.Minute
 	// patience is how long one request works on a recovery, or waits for a backup. After that, the response reports the progress.
 	patience = 10 * time.Second
-	maxSteps = 1000 // that are listed
+	// maxOpened leaves room for a backup and the copy of a deleted organization.
+	maxOpened = 2
 )
 
 // Operations lists the API operations that the service runs.
@@ -79,11 +82,14 @@ func Unavailable(cause error) error {
 	return directory.Unavailable(api.BackupLocationRetry, nil, "the backup location is not available: %s", cause)
 }
 
-// choose finds a backup by its name, or the last one before a time.
+// choose finds a backup or a copy by its name, or the last backup before a time.
 func (s *Service) choose(ctx context.Context, wanted string) (backup.Backup, error) {
 	found, err := s.found(ctx)
 	if err != nil {
 		return backup.Backup{}, err
+	}
+	if saved, ok := s.Backups.CopyNamed(wanted); ok {
+		return saved, nil
 	}
 	i := backup.Index(found, wanted)
 	if i < 0 {
@@ -92,14 +98,12 @@ func (s *Service) choose(ctx context.Context, wanted string) (backup.Backup, err
 	return found[i], nil
 }
 
-// open returns an organization as a backup has it.
+// open returns an organization as a backup has it. If ctx ends first, the caller is told to retry.
 func (s *Service) open(ctx context.Context, from backup.Backup, name string) (side, error) {
 	read := s.reading(from, name)
 	select {
 	case <-read.done:
 	case <-ctx.Done():
-		return side{}, ctx.Err()
-	case <-time.After(patience):
 		return side{}, directory.Unavailable(time.Second, nil, "the backup is still being read; try again")
 	}
 	if read.err != nil {
@@ -122,11 +126,13 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (si
 func (s *Service) reading(from backup.Backup, name string) *opened {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if last := s.last; last != nil && last.backup == from && last.organization == name {
-		return last
+	for _, read := range s.recent {
+		if read.backup == from && read.organization == name {
+			return read
+		}
 	}
 	read := &opened{backup: from, organization: name, done: make(chan struct{})}
-	s.last = read
+	s.recent = append(slices.Delete(s.recent, 0, max(0, len(s.recent)+1-maxOpened)), read)
 	time.AfterFunc(openedLife, func() { s.forget(read) })
 	place := state.Identity{Region: s.Backups.Identity.Region, Cluster: s.Backups.Identity.Cluster}
 	go func() {
@@ -142,7 +148,5 @@ func (s *Service) reading(from backup.Backup, name string) *opened {
 func (s *Service) forget(read *opened) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.last == read {
-		s.last = nil
-	}
+	s.recent = slices.DeleteFunc(s.recent, func(other *opened) bool { return other == read })
 }

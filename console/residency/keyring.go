@@ -16,7 +16,7 @@ func (s *Service) keyring(ctx context.Context, at api.At, none api.None) (api.Ke
 	return report.Keyring, err
 }
 
-// kept are the scheduled backups.
+// kept are the scheduled backups, and the copies of deleted organizations.
 type kept struct {
 	list    []api.Backup
 	keys    []string // of each that says so
@@ -34,10 +34,11 @@ func (s *Service) backups(ctx context.Context) kept {
 	go func() {
 		var k kept
 		files, err := s.Backups.List(ctx)
-		if err != nil {
+		copies, copiesErr := s.Backups.Copies(ctx)
+		if err != nil || copiesErr != nil {
 			k = silent
 		}
-		for _, file := range files {
+		for _, file := range append(files, copies...) {
 			k.list = append(k.list, api.Backup(file))
 			if keys, err := s.Backups.Keys(ctx, file.Name); err == nil {
 				k.keys = append(k.keys, keys...)

@@ -60,10 +60,24 @@ func (p *UpdateOrganization) fields(f wire.Fields) {
 }
 
 // DeleteOrganization removes the header's organization and everything in it: people, groups, tokens, connections, sessions.
-type DeleteOrganization struct{}
+type DeleteOrganization struct {
+	Copy   string // name of the file with the organization's copy; empty: there is none
+	Frozen uint64 // with Copy: the freeze during which it was saved, which must still be active
+}
 
-func (*DeleteOrganization) Kind() Kind         { return KindDeleteOrganization }
-func (*DeleteOrganization) fields(wire.Fields) {}
+func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
+func (p *DeleteOrganization) fields(f wire.Fields) {
+	f.Later(wire.TenthLevel, func(f wire.Fields) {
+		wire.Text(f, &p.Copy)
+		wire.Uint(f, &p.Frozen)
+	})
+}
+
+// FreezeOrganization stops writes to the header's organization for directory.FreezeTTL. The result's version identifies the freeze.
+type FreezeOrganization struct{}
+
+func (*FreezeOrganization) Kind() Kind         { return KindFreezeOrganization }
+func (*FreezeOrganization) fields(wire.Fields) {}
 
 // StepProvisioning takes a request for SCIM to its next state, see directory.ProvisioningState.May.
 type StepProvisioning struct {

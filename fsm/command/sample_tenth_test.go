@@ -13,4 +13,6 @@ var tenthLevelSamples = []command.Payload{
 		&command.PutLink{Connection: "connection-1", Subject: "subject-7", User: "user-7", Unverified: true},
 	}},
 	&command.Import{Steps: []command.Payload{&command.ReplaceUser{ID: "user-7", UserFields: importedFields, VerifyEmail: true}}},
+	&command.FreezeOrganization{},
+	&command.DeleteOrganization{Copy: "eu-20261222T200000Z-3.deleted", Frozen: 3},
 }

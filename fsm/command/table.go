@@ -139,6 +139,8 @@ var table = [...]row{
 	KindPutLink:     {"put_link", wire.EighthLevel, never, made[PutLink]},
 
 	KindKeepNode: {"keep_node", wire.NinthLevel, never, made[KeepNode]},
+
+	KindFreezeOrganization: {"freeze_organization", wire.TenthLevel, never, made[FreezeOrganization]},
 }
 
 // Kinds lists every known kind.

@@ -17,7 +17,7 @@ var keeping = []command.Kind{
 	command.KindPutPasskey, command.KindOpenLocalSession, command.KindPutProvider, command.KindPutSigningKey, command.KindJoinSession, command.KindRotateRefresh,
 	command.KindAckMessages, command.KindRemindSecret, command.KindPutSetupLink, command.KindRecordRefusals,
 	command.KindOfferAlgorithm, command.KindPinAlgorithm, command.KindPutRole, command.KindDeleteRole, command.KindPutTeam,
-	command.KindConfirmPhone, command.KindPutBrand,
+	command.KindConfirmPhone, command.KindPutBrand, command.KindFreezeOrganization,
 	command.KindSendInvitation, command.KindPutSCIMID, command.KindPutLink,
 	command.KindRestoreLoss,
 	command.KindCreateKey, command.KindOpenKey, command.KindNoteBackup,

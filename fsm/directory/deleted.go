@@ -36,7 +36,19 @@ func (f *FormerGroup) Expired(now Time) bool { return !f.Stands && now >= f.Dele
 // MaxFormerGroups bounds the deleted groups that an organization remembers.
 const MaxFormerGroups = 10_000
 
-// Tombstone keeps an older backup or archive of an organization from bringing back what was revoked. It has no names, only numbers and hashes.
+// Freeze stops the writes to an organization while its copy is saved before the deletion. It expires, so that a node that crashes
+// meanwhile leaves the organization working.
+type Freeze struct {
+	Organization OrganizationID
+	Seq          uint64 // of the command that began it
+	Expires      Time
+}
+
+// FreezeTTL is how long a freeze lasts.
+const FreezeTTL Time = 60_000_000
+
+// Tombstone keeps an older backup or archive of an organization from bringing back what was revoked. It has no personal data, only
+// numbers, hashes and settings.
 type Tombstone struct {
 	Organization OrganizationID
 	Arrived      Time // from another cluster, which alone knows who was erased there
@@ -48,4 +60,20 @@ type Tombstone struct {
 	Next             Number   // the first that was not given out
 	Active, Inactive []Number // users, ascending
 	Credentials      []Hash
+
+	// Since level 10.
+	Copy     string // name of the file with the organization's copy; empty: none was saved
+	Frozen   uint64 // the copy has at least this seq
+	Detailed bool   // Safeguards is set, and Credentials also has the fingerprints of connections, webhooks, domains and users
+	Safeguards
+}
+
+// Safeguards are the settings that restrict access to an organization and its data.
+type Safeguards struct {
+	SignIn      SignInPolicy
+	Phone       PhonePolicy
+	SCIM        ProvisioningState
+	SCIMPaused  bool
+	SingleToken bool
+	Withheld    []string
 }

@@ -47,4 +47,24 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 	wire.Steps(f, &t.Active)
 	wire.Steps(f, &t.Inactive)
 	wire.List(f, &t.Credentials, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
+	f.Later(wire.TenthLevel, func(f wire.Fields) {
+		wire.Text(f, &t.Copy)
+		wire.Uint(f, &t.Frozen)
+		f.Bool(&t.Detailed)
+		wire.Int(f, &t.SignIn.SessionLifetime)
+		wire.Int(f, &t.SignIn.SessionIdle)
+		f.Bool(&t.SignIn.RequireSSO)
+		f.Bool(&t.Phone.MayChange)
+		f.Bool(&t.Phone.MustConfirm)
+		wire.Uint(f, &t.SCIM)
+		f.Bool(&t.SCIMPaused)
+		f.Bool(&t.SingleToken)
+		wire.Texts(f, &t.Withheld)
+	})
+}
+
+func Freeze(f wire.Fields, z *directory.Freeze) {
+	wire.Text(f, &z.Organization)
+	wire.Uint(f, &z.Seq)
+	wire.Int(f, &z.Expires)
 }

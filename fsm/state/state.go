@@ -50,6 +50,7 @@ func (s *State) Begin(at directory.Time) {
 	sweep(s, DeletedUsers, s.EraseDeleted)
 	sweep(s, erased, nil)
 	sweep(s, tombstones, nil)
+	sweep(s, Freezes, nil)
 	sweep(s, ArchiveParts, nil)
 	sweep(s, Moves, func(_ *Organization, move *directory.Move) { s.abandon(move.Organization) })
 	sweep(s, grants, s.endGrant)

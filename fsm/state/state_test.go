@@ -54,6 +54,7 @@ func small(t testing.TB) (*State, *Organization) {
 	Links.Put(o, &directory.Link{Connection: "connection", Issuer: "https://idp", Subject: "s", User: "user-0"})
 	erased.Put(s, &directory.ErasedUser{User: "somebody", At: 900})
 	tombstones.Put(s, &directory.Tombstone{Organization: "gone", Deleted: 900, Active: []directory.Number{1}})
+	Freezes.Put(s, &directory.Freeze{Organization: "going", Seq: 1, Expires: 9999})
 	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900})
 	ArchiveParts.Put(s, &directory.ArchivePart{Organization: "coming", Content: "part", Expires: 9999})
 	Sessions.Put(o, &directory.Session{

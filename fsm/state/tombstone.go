@@ -3,10 +3,12 @@ package state
 import (
 	"crypto/sha256"
 	"slices"
+	"strconv"
 	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
+	"domicile/fsm/wire"
 )
 
 var tombstones = declare(table[*directory.Tombstone]{
@@ -49,11 +51,59 @@ func (o *Organization) linkHash(l *directory.Link) directory.Hash {
 	return o.hashOf(string(l.Connection), l.Issuer, l.Subject, string(l.User))
 }
 
-// PutTombstone notes who and what has access to an organization that is about to be deleted.
-func (s *State) PutTombstone(o *Organization) {
+// ConnectionFingerprint is a hash of what was chosen about a connection, including its secrets.
+func (o *Organization) ConnectionFingerprint(c *directory.Connection) directory.Hash {
+	var w wire.Writer
+	record.Connection(wire.Into(&w), &directory.Connection{
+		ID: c.ID, Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret, PreviousSecret: c.PreviousSecret,
+		ConnectionSettings: c.ConnectionSettings, Domains: c.Domains, Enabled: c.Enabled,
+	})
+	return o.hashOf("connection", string(w.Bytes()))
+}
+
+// WebhookFingerprint identifies the version of a webhook.
+func (o *Organization) WebhookFingerprint(w *directory.Webhook) directory.Hash {
+	return o.hashOf("webhook", string(w.ID), strconv.FormatUint(w.Version, 10))
+}
+
+// DomainFingerprint is a hash of one of the organization's domains.
+func (o *Organization) DomainFingerprint(name string) directory.Hash { return o.hashOf("domain", name) }
+
+// UserFingerprint is a hash of a user's addresses, and of who manages the user.
+func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
+	return o.hashOf(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
+}
+
+// addDetails notes what a restore without a copy needs to tell which parts of a backup are outdated.
+func (s *State) addDetails(t *directory.Tombstone, o *Organization) {
+	org := o.record
+	t.Detailed, t.Safeguards = true, directory.Safeguards{
+		SignIn: org.SignIn, Phone: org.Phone, SCIM: org.SCIM, SCIMPaused: org.SCIMPaused, SingleToken: org.SingleToken,
+	}
+	for _, name := range org.Withheld { // The names share the memory of a command that has addresses.
+		t.Withheld = append(t.Withheld, strings.Clone(name))
+	}
+	for _, domain := range org.Domains {
+		t.Credentials = append(t.Credentials, o.DomainFingerprint(domain))
+	}
+	for connection := range o.Connections() {
+		t.Credentials = append(t.Credentials, o.ConnectionFingerprint(connection))
+	}
+	for webhook := range s.WebhooksOf(org.ID) {
+		t.Credentials = append(t.Credentials, o.WebhookFingerprint(webhook))
+	}
+	for user := range o.AllUsers() {
+		if user.Source == directory.SourceInvited || user.Source == directory.SourceJIT {
+			t.Credentials = append(t.Credentials, o.UserFingerprint(user))
+		}
+	}
+}
+
+// PutTombstone notes who and what has access to an organization that is about to be deleted, and the name of its copy, if it has one.
+func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	t := &directory.Tombstone{
 		Organization: o.record.ID, Arrived: s.Tombstone(o.record.ID).Arrived, Deleted: s.at, Suspended: o.record.Suspended, Next: o.next,
-		Credentials: []directory.Hash{o.hashOf("root", o.record.RootEmail)},
+		Credentials: []directory.Hash{o.hashOf("root", o.record.RootEmail)}, Copy: copyName, Frozen: frozen,
 	}
 	for _, address := range o.record.BreakGlass {
 		t.Credentials = append(t.Credentials, o.hashOf(address))
@@ -81,6 +131,9 @@ func (s *State) PutTombstone(o *Organization) {
 	}
 	for held := range o.AllCredentials() {
 		t.Credentials = append(t.Credentials, signInHashes(held)...)
+	}
+	if s.level >= wire.TenthLevel {
+		s.addDetails(t, o)
 	}
 	tombstones.Put(s, t)
 }

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"net/url"
 	"slices"
 
 	"domicile/fsm/directory"
@@ -27,19 +28,30 @@ func recoverable(v *Visit) (any, error) {
 	if directory.KindOf(err) == directory.KindConflict { // the page says how to have some
 		return fromBackup{}, nil
 	}
-	shown := fromBackup{Backups: kept.Backups, Asked: api.Recovery{Backup: v.Query.Get("backup"), Exactly: v.Query.Get("exactly") == "true"}}
+	shown := fromBackup{Backups: kept.Backups, Asked: api.Recovery{
+		Backup: v.Query.Get("backup"), Exactly: v.Query.Get("exactly") == "true", Also: v.Query["also"],
+	}}
 	if err != nil || shown.Asked.Backup == "" {
 		return shown, err
 	}
 	plan, err := ask(v, api.Do.PreviewRecovery, shown.Asked)
 	shown.Plan = &plan
 	for _, step := range plan.Steps {
-		if !slices.Contains(shown.Parts, step.Part) {
+		if step.Part != "" && !slices.Contains(shown.Parts, step.Part) {
 			shown.Parts = append(shown.Parts, step.Part)
 		}
 	}
+	if len(plan.Steps) > maxStepsShown {
+		plan.Steps, plan.More = plan.Steps[:maxStepsShown], len(plan.Steps)-maxStepsShown
+	}
 	return shown, err
 }
+
+const (
+	maxStepsShown = 1000
+	// maxUndoChoices keeps the link of the undo short enough for a cookie. The undo's preview offers the other choices.
+	maxUndoChoices = 20
+)
 
 // ofRegion is the visit of a page about the region by the same person.
 func (v *Visit) ofRegion() *Visit {
@@ -58,7 +70,8 @@ func recoverOrganization(v *Visit) (Done, error) {
 		done = Done{Text: "%d changes were made. %d are left: restore again to continue.", About: []any{did.Done, did.Left}}
 	}
 	if did.Undo != "" {
-		done.Undo = "/recovery?exactly=true&backup=" + did.Undo
+		undo := url.Values{"exactly": {"true"}, "backup": {did.Undo}, "also": did.UndoAlso[:min(len(did.UndoAlso), maxUndoChoices)]}
+		done.Undo = "/recovery?" + undo.Encode()
 	}
 	return done, err
 }

@@ -8,7 +8,7 @@ type OrganizationOperations struct {
 	ListOrganizations  Operation[OrganizationQuery, Organizations]        `call:"GET /organizations" may:"operator organizations:read" doc:"List organizations"`
 	GetOrganization    Operation[None, Organization]                      `call:"GET /organizations/:id" may:"break-glass organizations:read" doc:"Get an organization"`
 	UpdateOrganization Operation[Patch[OrganizationChange], Organization] `call:"PATCH /organizations/:id" may:"owner organizations:write" doc:"Change an organization" is:"refuses=403|409" more:"Owners may change all but domains, root, scim, plan, suspended and reference_id."`
-	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"People, groups, tokens, connections and sessions of the organization are gone at once, for good."`
+	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"People, groups, tokens, connections and sessions of the organization are gone at once. A region that keeps backups saves a copy first, from which the operator can undo the deletion."`
 }
 
 // OrganizationFields is what is chosen about an organization. Only the operator may change a field without the tag may.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -18,7 +19,11 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	o := api.Do.RecoverOrganization
 	var look, yes bool
 	cmd := commandFor("restore", o.Row, "Bring an organization back to what a backup has of it", func(cmd *cobra.Command, args []string, in any) error {
-		planned, err := restored(t, cmd, api.Do.PreviewRecovery, args, in)
+		body := make(map[string]any)
+		if given, ok := in.(map[string]any); ok {
+			maps.Copy(body, given)
+		}
+		planned, err := restored(t, cmd, api.Do.PreviewRecovery, args, body)
 		if err != nil {
 			return err
 		}
@@ -28,35 +33,58 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 		if err := agreeTo(cmd, t, &planned, yes); err != nil {
 			return err
 		}
-		body, _ := in.(map[string]any)
 		body["backup"] = planned.Backup.Name // a time may select another backup by now
 		for total := (api.Recovered{}); ; {
-			did, err := restored(t, cmd, o, args, in)
+			did, err := restored(t, cmd, o, args, body)
 			if err != nil {
 				return err
 			}
-			if did.Undo != "" {
+			next := merged(total, did)
+			if next.Undo != total.Undo || next.Undo != "" && len(next.UndoAlso) > len(total.UndoAlso) {
 				body["without_undo"] = true
-				cmd.PrintErrf("To undo this: domicile org restore %s --from %s --exactly\n", args[0], did.Undo)
+				cmd.PrintErrf("To undo this: %s\n", undoCommand(args[0], &next))
 			}
-			did.Undo = cmp.Or(total.Undo, did.Undo)
-			taken := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool { return s.Outcome != "done" })
-			did.Steps, did.Done = append(taken, did.Steps...), total.Done+did.Done
-			did.Gain, did.Lose = total.Gain+did.Gain, total.Lose+did.Lose
-			if total = did; did.Left == 0 {
+			if total = next; total.Left == 0 {
 				return errors.Join(t.printRecovery(cmd, &total, "done"), incomplete(&total))
 			}
-			cmd.PrintErrf("%d steps done, %d left\n", did.Done, did.Left)
+			cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
 		}
 	})
 	cmd.Long = "Who and what was deleted or changed by hand since the backup comes back: invited users, teams, rules, roles, connections and more.\n" +
-		"What the identity provider did stays, and so does what was revoked, unless its id is given with --also. A preview is shown first.\n" +
-		"An organization that was deleted comes back whole, by its slug or id.\n" +
+		"What the identity provider did stays, and so does what was revoked, replaced, disabled or withheld, unless its id is given with --also.\n" +
+		"A preview is shown first. A deleted organization, named by its slug or id, first returns as it was when it was deleted.\n" +
 		"Run the command again if it was interrupted: it goes on with what is left."
-	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\ndomicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules"
+	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
+		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
+		"domicile org restore acme"
 	cmd.Flags().BoolVar(&look, "dry-run", false, "only show what would come back")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
+}
+
+// merged adds the response of one request to those before it. Each request lists again what it cannot take, except for the names that
+// a deleted organization has lost.
+func merged(total, did api.Recovered) api.Recovered {
+	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
+		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
+	})
+	taken := make(map[string]bool, len(earlier))
+	for _, step := range earlier {
+		taken[step.ID] = true
+	}
+	later := slices.DeleteFunc(did.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && taken[s.ID] }) // an id of --also
+	did.Steps, did.Done, did.Gain, did.Lose = append(earlier, later...), total.Done+did.Done, total.Gain+did.Gain, total.Lose+did.Lose
+	did.Undo, did.Doubts = cmp.Or(total.Undo, did.Undo), append(total.Doubts, did.Doubts...)
+	did.UndoAlso = slices.Compact(slices.Sorted(slices.Values(slices.Concat(total.UndoAlso, did.UndoAlso))))
+	return did
+}
+
+func undoCommand(organization string, r *api.Recovered) string {
+	words := []string{"domicile org restore", organization, "--from", r.Undo, "--exactly"}
+	for _, id := range r.UndoAlso {
+		words = append(words, "--also", id)
+	}
+	return strings.Join(words, " ")
 }
 
 // backupPatience is how long a region may take to read a backup. Until then it asks the client to retry.
@@ -92,7 +120,7 @@ func agreeTo(cmd *cobra.Command, t *target, planned *api.Recovered, yes bool) er
 	if err := t.printRecovery(cmd, planned, "possible"); err != nil {
 		return err
 	}
-	return ask(cmd, fmt.Sprintf("Take these %d steps?", planned.Done))
+	return ask(cmd, fmt.Sprintf("Take these %d steps?", planned.Done+planned.Left))
 }
 
 // printRecovery shows the steps, and says what they mean for people.
@@ -101,6 +129,15 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, done string
 		return err
 	}
 	cmd.PrintErrf("From %s. People who gain access: %d; who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
+	if len(r.Doubts) > 0 {
+		cmd.PrintErrln("The deleted organization has no copy, so changes since the backup are not known:")
+	}
+	for _, doubt := range r.Doubts {
+		cmd.PrintErrln("  - " + visible(doubt))
+	}
+	if r.Left > 0 {
+		cmd.PrintErrf("The preview is INCOMPLETE: there was no time to try %d steps, and the numbers leave them out. Preview one part at a time with --only.\n", r.Left)
+	}
 	return nil
 }
 
@@ -118,14 +155,29 @@ func incomplete(r *api.Recovered) error {
 	return fmt.Errorf("steps that were refused: %d; see above", refused)
 }
 
-// recoveryTable has a row for each step. done is the label for steps that were taken, or would be.
+// recoveryTable has a row for each field that a step changes. done is the label for steps that were taken, or would be.
 func recoveryTable(r *api.Recovered, done string) table {
 	shown := table{
-		headers: []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME"}, none: "Nothing that comes back: the organization has all that it had.",
+		headers: []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},
+		none:    "Nothing that comes back: the organization has all that it had.",
 	}
+	outcomes := map[string]string{"done": done, "chosen": "only with --also", "untried": "not tried"}
 	for _, step := range r.Steps {
-		outcome := map[string]string{"done": done, "chosen": "only with --also", "refused": "refused"}[step.Outcome]
-		shown.rows = append(shown.rows, []string{step.Part, step.Change, step.Name, step.ID, strings.TrimSuffix(outcome+": "+step.Why, ": ")})
+		outcome := cmp.Or(outcomes[step.Outcome], step.Outcome)
+		if step.Widens {
+			outcome += ", WIDENS ACCESS"
+		}
+		row := []string{step.Part, step.Change, step.Name, step.ID, strings.TrimSuffix(outcome+": "+step.Why, ": ")}
+		if len(step.Fields) == 0 {
+			shown.rows = append(shown.rows, append(row, "", "", ""))
+		}
+		for _, field := range step.Fields {
+			if field.Hidden {
+				field.Current, field.New = "(hidden)", "(hidden)"
+			}
+			shown.rows = append(shown.rows, append(row, field.Field, orDash(field.Current), orDash(field.New)))
+			row = make([]string, len(row))
+		}
 	}
 	return shown
 }

@@ -1,0 +1,72 @@
+package recovery
+
+import (
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// restoreCredentials offers API keys, SCIM tokens and SCIM clients that were revoked.
+func (p *planner) restoreCredentials() {
+	const why = "this was revoked or replaced"
+	id, at := p.now.Record().ID, p.now.region.At()
+	for old := range p.then.SCIMClients() {
+		if _, exists := p.now.SCIMClient(old.ID); !exists {
+			create := &command.CreateSCIMClient{ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, RedirectURIs: old.RedirectURIs}
+			p.take(clientStep(returns, old, create).onlyIfChosen(why))
+		}
+	}
+	for old := range p.then.TokensOf(directory.TokenBearer, "") {
+		if _, exists := p.now.Token(old.ID); !exists && !old.Expired(at) {
+			create := &command.CreateToken{Tokens: []command.NewToken{{
+				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind,
+			}}}
+			p.take(p.tokenStep(returns, old, create).onlyIfChosen(why))
+		}
+	}
+	for old := range p.then.region.KeysOf(id) {
+		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyOfProgram && !old.Expired(at) {
+			p.take(newStep(returns, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: old.KeyFields}).onlyIfChosen(why))
+		}
+	}
+}
+
+func (p *planner) removeCredentials() {
+	id := p.now.Record().ID
+	for current := range p.now.region.KeysOf(id) {
+		if _, existed := p.then.region.Key(id, current.ID); !existed && current.Kind == directory.KeyOfProgram {
+			p.take(newStep(goes, current.ID, current.Name, &command.DeleteKey{ID: current.ID}))
+		}
+	}
+	for current := range p.now.TokensOf(directory.TokenBearer, "") {
+		if _, existed := p.then.Token(current.ID); !existed {
+			p.take(p.tokenStep(goes, current, &command.RevokeToken{ID: current.ID}))
+		}
+	}
+	for current := range p.now.SCIMClients() {
+		if _, existed := p.then.SCIMClient(current.ID); !existed {
+			p.take(clientStep(goes, current, &command.DeleteSCIMClient{ID: current.ID}))
+		}
+	}
+}
+
+func clientStep(change string, client *directory.SCIMClient, payload command.Payload) step {
+	return newStep(change, client.ID, client.Name, payload).showing(func(at side) []value {
+		found := orZero(at.SCIMClient(client.ID))
+		return []value{shown("name", found.Name), shown("redirect_uris", found.RedirectURIs...)}
+	})
+}
+
+// tokenStep shows all tokens, because one that returns replaces the others if the organization has a single token.
+func (p *planner) tokenStep(change string, token *directory.Token, payload command.Payload) step {
+	s := newStep(change, token.ID, token.Name, payload)
+	if p.now.Record().SingleToken {
+		s.item = "token"
+	}
+	return s.showing(func(at side) []value {
+		var tokens []string
+		for t := range at.TokensOf(directory.TokenBearer, "") {
+			tokens = append(tokens, t.Name+" ("+string(t.ID)+")")
+		}
+		return []value{shown("tokens", tokens...)}
+	})
+}

@@ -1,0 +1,87 @@
+package recovery
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+)
+
+// This file finds out what happened between the backup and now, where a comparison of the two states cannot tell.
+
+func (p *planner) auditSinceBackup() iter.Seq[*directory.AuditRow] {
+	return p.now.AuditFrom(p.then.region.Seq() + 1)
+}
+
+// auditReachesBackup reports whether the audit log still has every row about settings and resources since the backup.
+func (p *planner) auditReachesBackup() bool {
+	for row := range p.now.AuditFrom(0) {
+		if row.Chain() == directory.ChainOther {
+			return row.Seq <= p.then.region.Seq()
+		}
+	}
+	return false
+}
+
+// unchangedUntilDeleted returns the audit row of a resource's deletion, if the log proves that it was deleted as the backup has it.
+// Otherwise its secret may have been replaced. The kind is "connection" or "webhook".
+func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.AuditRow, ok bool) {
+	for row := range p.auditSinceBackup() {
+		switch {
+		case row.Subject == id && row.Event == kind+".changed":
+			return nil, false
+		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."): // The row does not name the connection.
+			return nil, false
+		case row.Subject == id && row.Event == kind+".deleted":
+			deletion = row
+		}
+	}
+	return deletion, deletion != nil && p.auditReachesBackup()
+}
+
+// wasSet reports whether a boolean field was true before the change in an audit row.
+func wasSet(row *directory.AuditRow, field string) bool {
+	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
+}
+
+// activatedManually returns the users whose last activation since the backup was not the identity provider's.
+func (p *planner) activatedManually() map[directory.ResourceID]bool {
+	last := make(map[directory.ResourceID]uint64)
+	for row := range p.auditSinceBackup() { // The audit log has no changes of the identity provider.
+		if row.Event == "user.changed" && slices.Contains(row.Changes, directory.AuditChange{Field: "active", Old: "false", New: "true"}) {
+			last[directory.ResourceID(row.Subject)] = row.Seq
+		}
+	}
+	for event := range p.now.Events(directory.EventPosition{Seq: p.then.region.Seq()}) {
+		if event.Kind == directory.UserActivated && directory.ByProvider(event.Actor) && event.Seq > last[event.ID] {
+			delete(last, event.ID)
+		}
+	}
+	activated := make(map[directory.ResourceID]bool, len(last))
+	for id := range last {
+		activated[id] = true
+	}
+	return activated
+}
+
+// endedByProvider returns the addresses of the users whom the identity provider deactivated or deleted since the backup.
+func (p *planner) endedByProvider() map[string]bool {
+	ended := make(map[string]bool)
+	add := func(user *directory.User, seq uint64) {
+		if user.Source == directory.SourceSCIM && seq > p.then.region.Seq() {
+			for _, address := range addressesOf(user) {
+				ended[address] = true
+			}
+		}
+	}
+	for user := range p.now.Users(directory.SourceSCIM, 0) {
+		if !user.Active {
+			add(user, user.Version)
+		}
+	}
+	for deleted := range p.now.DeletedUsers() {
+		add(deleted.User, deleted.Seq)
+	}
+	return ended
+}
