@@ -95,3 +95,37 @@ func TestDeleteSchema_inUse(t *testing.T) {
 	l.do("acme", &command.DeleteSchema{URN: "urn:acme:scim:Team"})
 	l.check()
 }
+
+func TestPutSchema_onlyGrows(t *testing.T) {
+	const (
+		badge = `{"name":"badge","type":"string","description":"a \"},{\" b"}`
+		desk  = `{"name":"desk","type":"complex","subAttributes":[{"name":"floor","type":"integer"},{"name":"room","type":"string"}]}`
+	)
+	document := func(attributes ...string) string {
+		return `{"id":"` + employee + `","attributes":[` + strings.Join(attributes, ",") + `]}`
+	}
+	for name, c := range map[string]struct {
+		next  string
+		grows bool
+	}{
+		"another attribute":   {document(`{"name":"age","type":"integer"}`, desk, badge), true},
+		"another description": {document(`{"name":"badge","type":"string"}`, desk), true},
+		"first one missing":   {document(desk), false},
+		"last one missing":    {document(badge), false},
+		"another type":        {document(`{"name":"badge","type":"integer"}`, desk), false},
+		"multi-valued":        {document(`{"name":"badge","type":"string","multiValued":true}`, desk), false},
+		"no sub-attribute":    {document(badge, strings.Replace(desk, "room", "seat", 1)), false},
+		"cut":                 {document(badge, desk)[:60], false},
+	} {
+		for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
+			l := newLedger(t).acme(0)
+			l.do("", &command.RaiseLevel{Level: level})
+			next := putEmployee(c.next)
+			next.ExpectVersion = l.do("acme", putEmployee(document(badge, desk))).Version
+			refusal := l.send(l.command("acme", next))[0].Error
+			if want := c.grows || level < command.TenthLevel; (refusal == nil) != want {
+				t.Errorf("%s at level %d: %v", name, level, refusal)
+			}
+		}
+	}
+}

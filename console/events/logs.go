@@ -104,6 +104,13 @@ func logRow(view *state.View, o *state.Organization, at directory.EventPosition)
 	if at.Ordinal < placeRegion || o == nil {
 		return at.Ordinal >= placeRegion && at.Seq <= view.Seq()
 	}
+	if view.Tombstone(o.Record().ID).Deleted != 0 { // The log was restored with the organization, but the events after the row are lost.
+		for row := range o.AuditFrom(at.Seq + 1) {
+			if row.Event == "organization.restored" {
+				return false
+			}
+		}
+	}
 	next := firstAfter{after: directory.EventPosition{Seq: at.Seq, Ordinal: at.Ordinal - 1}, size: 1}
 	next.takeLogs(o, at.Seq)
 	return len(next.events) > 0 && next.events[0].Place == at

@@ -9,6 +9,7 @@ import (
 	"domicile/console/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -75,5 +76,29 @@ func TestLogs_ofAllOrganizations(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("in pages of %d: %q", size, got)
 		}
+	}
+}
+
+// The rows that an organization brings from another cluster have positions of that cluster, also once its next move is requested.
+func TestLogs_omitRowsOfAnotherCluster(t *testing.T) {
+	from, l := consoletest.NewLedger(t), consoletest.NewLedger(t)
+	from.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme}})
+	o, _ := from.FSM.View().Organization(acme)
+	var archive strings.Builder
+	if err := from.FSM.View().Archive(&archive, o, state.Whole); err != nil {
+		t.Fatal(err)
+	}
+	l.Must(acme, &command.StagePart{Content: archive.String()})
+	l.Must(acme, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}})
+	l.Must(acme, &command.StepMove{To: directory.MoveRequested})
+	page, err := events.New(l).After(t.Context(), api.At{}, directory.EventPosition{}, events.Want{Size: 100, Logs: true})
+	var got []string
+	for _, event := range page.Events {
+		if event.Log != nil && event.Organization == acme {
+			got = append(got, event.Type)
+		}
+	}
+	if want := []string{"audit.organization.arrived", "audit.move.requested"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("the feed has %q, %v; want %q", got, err, want)
 	}
 }

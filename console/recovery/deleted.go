@@ -21,9 +21,11 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	}
 	id := directory.OrganizationID(name)
 	for row := range view.RegionAudit() {
+		if exists(id) || view.Tombstone(id).Deleted != 0 {
+			break
+		}
 		if row.Event == directory.AuditOrganizationDeleted && row.Subject == name && !exists(row.Organization) {
 			id = row.Organization
-			break
 		}
 	}
 	_, slugExists := view.OrganizationBySlug(name)

@@ -65,6 +65,19 @@ func (p *planner) activatedManually() map[directory.ResourceID]bool {
 	return activated
 }
 
+// restoredAfterProvider returns the users who were restored since the backup after a deletion that was not manual. If such a user is deleted
+// again, as by an undo, the first deletion still counts.
+func (p *planner) restoredAfterProvider() map[directory.ResourceID]bool {
+	restored := make(map[directory.ResourceID]bool)
+	for row := range p.auditSinceBackup() {
+		id := directory.ResourceID(row.Subject)
+		if _, seen := restored[id]; !seen && (row.Event == "user.deleted" || row.Event == "user.restored") {
+			restored[id] = row.Event == "user.restored"
+		}
+	}
+	return restored
+}
+
 // endedByProvider returns the addresses of the users whom the identity provider deactivated or deleted since the backup.
 func (p *planner) endedByProvider() map[string]bool {
 	ended := make(map[string]bool)

@@ -11,10 +11,10 @@ import (
 
 // restorePeople restores manually deleted people, while the ledger still keeps them, and the data of invited people.
 func (p *planner) restorePeople() {
-	ended := p.endedByProvider()
+	ended, recalled := p.endedByProvider(), p.restoredAfterProvider()
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.At()) {
-			p.restoreDeleted(deleted, ended)
+			p.restoreDeleted(deleted, ended, recalled[old.ID])
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
 			p.take(userStep(changes, current, replace(current, current, true)).onlyIfChosen("this user was deactivated"))
@@ -26,13 +26,13 @@ func (p *planner) restorePeople() {
 }
 
 // restoreDeleted decides by the record of the deletion. The backup does not know who managed the user in the end.
-func (p *planner) restoreDeleted(deleted *directory.DeletedUser, ended map[string]bool) {
+func (p *planner) restoreDeleted(deleted *directory.DeletedUser, ended map[string]bool, recalled bool) {
 	user := deleted.User
 	s := userStep(returns, user, &command.RestoreUser{ID: user.ID})
 	switch {
 	case user.Source == directory.SourceSCIM || directory.ByProvider(deleted.Actor):
 		s = s.onlyIfChosen("the identity provider deleted this user")
-	case deleted.Actor == "":
+	case deleted.Actor == "" || recalled:
 		s = s.onlyIfChosen("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return ended[address] }):
 		s = s.onlyIfChosen("the identity provider deactivated or deleted a user with this address")

@@ -33,14 +33,19 @@ type world struct {
 	taken int
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{t: t, Ledger: consoletest.NewLedger(t), place: backup.Directory{Path: t.TempDir(), AnyDisk: true}}
+func newWorld(t *testing.T) *world { return newWorldAt(t, command.MaxLevel) }
+
+func newWorldAt(t *testing.T, level uint64) *world {
+	home := state.Identity{Region: consoletest.Identity.Region, Cluster: consoletest.Identity.Cluster}
+	w := &world{t: t, Ledger: fsmtest.New(t, home, level), place: backup.Directory{Path: t.TempDir(), AnyDisk: true}}
 	view, err := w.Ledger.View(t.Context(), state.Confirmed())
 	if err != nil {
 		t.Fatal(err)
 	}
 	store := &backup.Store{Place: w.place, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
-	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, Backups: store, Try: fsm.DryRun, Now: time.Now}
+	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, Backups: store, Try: fsm.DryRun, Now: w.Clock.Now}
+	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
+	w.Write = func(to io.Writer, view *state.View) error { return view.Snapshot(to) }
 	w.Take = func(_ context.Context, to io.WriteCloser) error {
 		return errors.Join(w.view().Snapshot(to), to.Close())
 	}
@@ -236,12 +241,12 @@ func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	} {
 		w.Must(acme, p)
 	}
+	w.Must(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, nobody knows that this was done manually.
 	revoked := w.has()
-	w.Must(acme, &command.DeleteUser{ID: "cat"}) // by hand, so she comes back
 	w.Must(acme, &command.DeleteOrganization{})
 	w.run(w.recover, api.Recovery{Backup: name})
 	w.same(revoked)
-	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"ann", "bob", "token", "client"}})
+	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"ann", "bob", "cat", "token", "client"}})
 	w.same(before)
 }
 
@@ -257,11 +262,11 @@ func TestRecover_deletedOrganizationKeepsOutFormerKeyHolders(t *testing.T) {
 	w.Must(acme, person("late", directory.SourceSCIM))
 	late, _ := w.organization().User("late")
 	w.Must(acme, &command.DeleteOrganization{})
-	said := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Steps)
+	said := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Doubts)
 	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) || !org.Suspended {
 		t.Errorf("it came back as %+v", org)
 	}
-	if !strings.Contains(said, "root user was replaced") || !strings.Contains(said, "added after the backup: 1") {
+	if !strings.Contains(said, "root user was replaced") || !strings.Contains(said, "added after the backup are missing: 1") {
 		t.Errorf("it says %s", said)
 	}
 	w.Must(acme, person("next", directory.SourceSCIM))
@@ -276,7 +281,7 @@ func TestRecover_deletedOrganizationInParts(t *testing.T) {
 	for i := range 3000 {
 		w.Must(acme, person(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
 	}
-	before, name, now := w.has(), w.backup(), time.Now()
+	before, name, now := w.has(), w.backup(), w.Clock.Now()
 	w.Must(acme, &command.DeleteOrganization{})
 	w.Service.Now = func() time.Time { now = now.Add(patience / 3); return now }
 	requests := 1
@@ -341,7 +346,7 @@ func TestRecover_deletedOrganizationOnce(t *testing.T) {
 	w := newWorld(t)
 	w.Must(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
 	w.Must(acme, &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: person("guest", directory.SourceInvited).UserFields,
-		Invitation: command.Invitation{Expires: directory.Time(time.Now().Add(time.Hour).UnixMicro())}})
+		Invitation: command.Invitation{Expires: directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())}})
 	settings := *w.organization().Rules().Settings()
 	settings.Manual.Roles = []directory.GroupRole{{Group: "devs", Role: "billing"}}
 	w.Must(acme, &command.PutAccess{ExpectVersion: w.rules(), Settings: settings})

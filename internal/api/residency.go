@@ -21,7 +21,7 @@ type Residency struct {
 	Cluster        string        `json:"cluster"`
 	Organizations  int           `json:"organizations"`
 	Nodes          []NodeReport  `json:"nodes"`
-	Backups        []Backup      `json:"backups" doc:"Those that are kept by schedule."`
+	Backups        []Backup      `json:"backups" doc:"Those that are kept by schedule, and the copies of deleted organizations."`
 	Keyring        Keyring       `json:"keyring"`
 	Administrators []RegionAdmin `json:"administrators" doc:"The region's own keys."`
 	Transfers      []Transfer    `json:"transfers" doc:"Backups and archives that were downloaded, and organizations that moved, as far back as the audit log reaches."`
@@ -104,6 +104,6 @@ type SealingKey struct {
 	Loaded  []string `json:"loaded_on" doc:"The nodes that have it in their key ring."`
 	Active  []string `json:"active_on" doc:"The nodes that seal with it."`
 	Secrets int      `json:"secrets"`
-	Backups int      `json:"backups" doc:"Of those that are kept by schedule."`
+	Backups int      `json:"backups" doc:"Of those that are kept by schedule, and of the copies of deleted organizations."`
 	Unused  bool     `json:"unused" doc:"Nothing is left under it."`
 }

@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+const backupName = "us-20261222T200000Z.backup"
+
+// newRestorable returns a shell with backups, the id of its organization acme, and a function that takes the backup backupName.
+func newRestorable(t *testing.T) (*shell, directory.OrganizationID, func()) {
+	dir := t.TempDir()
+	s := newShell(t, withBackups(dir, func(r io.Reader) (io.Reader, error) { return r, nil }))
+	var acme api.Organization
+	s.json(&acme, "org", "create", "acme", "--name", "Acme")
+	return s, directory.OrganizationID(acme.ID), func() { s.run("backup", "create", "--out", filepath.Join(dir, backupName)) }
+}
+
+func TestOrgRestore_showsEveryStepAndFailsForAnyRefusal(t *testing.T) {
+	s, acme, backUp := newRestorable(t)
+	team := func(id, name string) *command.PutTeam {
+		return &command.PutTeam{ID: directory.TeamID(id), TeamFields: directory.TeamFields{Name: name}, NameKey: name}
+	}
+	const teams = 1005
+	for i := range teams {
+		s.ledger.Must(acme, team(fmt.Sprint(i), fmt.Sprintf("team-%04d", i)))
+	}
+	backUp()
+	for i := range teams {
+		s.ledger.Must(acme, &command.DeleteTeam{ID: directory.TeamID(fmt.Sprint(i))})
+	}
+	s.ledger.Must(acme, team("new", "team-1004"))
+	if out := s.run("org", "restore", "acme", "--from", backupName, "--dry-run"); strings.Count(out, "returns") != teams {
+		t.Errorf("the preview has %d steps", strings.Count(out, "returns"))
+	}
+	s.fails(1, "steps that were refused: 1", "org", "restore", "acme", "--from", backupName, "--yes")
+}
+
+func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
+	s, _, backUp := newRestorable(t)
+	s.run("org", "update", "acme", "--require-sso")
+	backUp()
+	s.run("org", "update", "acme", "--name", "Emca", "--require-sso=false", "--session-idle", "1h")
+	before := s.run("org", "get", "acme")
+	s.run("org", "delete", "acme", "--yes")
+	if s.run("org", "restore", "acme", "--yes"); s.run("org", "get", "acme") != before {
+		t.Errorf("it came back as %s", s.run("org", "get", "acme"))
+	}
+	out := s.run("org", "restore", "acme", "--from", backupName, "--yes")
+	for _, text := range []string{"name Emca Acme", "only with --also, WIDENS ACCESS", "sign_in.session_idle 3600 0"} {
+		if !strings.Contains(squeezed(out), text) {
+			t.Errorf("no %q in %s", text, out)
+		}
+	}
+	_, undo, _ := strings.Cut(out, "To undo this: domicile ")
+	undo, _, _ = strings.Cut(undo, "\n")
+	s.run(append(strings.Fields(undo), "--yes")...)
+	var acme api.Organization
+	if s.json(&acme, "org", "get", "acme"); acme.Name != "Emca" || acme.SignIn.RequireSSO {
+		t.Errorf("after %s it is %+v", undo, acme)
+	}
+}
+
+func TestOrgRestore_saysThatAPreviewIsIncomplete(t *testing.T) {
+	var out strings.Builder
+	cmd := newOrgRestoreCommand(new(target))
+	cmd.SetOut(&out)
+	cmd.SetErr(&out)
+	preview := api.Recovered{Left: 1, Steps: []api.RecoveryStep{{Part: "teams", Outcome: "untried"}}}
+	if err := new(target).printRecovery(cmd, &preview, "possible"); err != nil || !strings.Contains(out.String(), "INCOMPLETE") {
+		t.Errorf("%s, %v", out.String(), err)
+	}
+}

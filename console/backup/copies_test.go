@@ -1,0 +1,64 @@
+package backup
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+)
+
+func (w *world) addCopy(t *testing.T) (Backup, error) {
+	w.seq++
+	return w.AddCopy(t.Context(), w.now, w.seq, func(out io.Writer) error {
+		err := json.NewEncoder(out).Encode(Label{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
+		_, end := io.WriteString(out, whole)
+		return errors.Join(err, end)
+	})
+}
+
+func TestCopy_isNoBackupAndExpires(t *testing.T) {
+	place := Directory{Path: t.TempDir(), AnyDisk: true}
+	w := newWorld(place)
+	saved, err := w.addCopy(t)
+	if err != nil {
+		t.Fatal(err)
+	}
+	partial := saved.Name + ".1.partial"
+	if err := os.WriteFile(filepath.Join(place.Path, partial), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := (&BootstrapGuard{Store: w.Store}).Check(t.Context()); err != nil {
+		t.Errorf("the guard takes it for a backup: %v", err)
+	}
+	if w.run(t); w.taken != 1 {
+		t.Error("the schedule takes it for a backup")
+	}
+	w.runHours(t, 2)
+	if copies, err := w.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) || !slices.Contains(w.files(t), partial) {
+		t.Errorf("within the retention there are %q, %v", w.files(t), err)
+	}
+	if w.runHours(t, 1); slices.Contains(w.files(t), saved.Name) || slices.Contains(w.files(t), partial) {
+		t.Errorf("after the retention there are %q", w.files(t))
+	}
+}
+
+func TestCopy_ofAnotherLedgerStays(t *testing.T) {
+	place := Directory{Path: t.TempDir(), AnyDisk: true}
+	lost, successor := newWorld(place), newWorld(place)
+	successor.lineage.Founded = start.Add(time.Minute)
+	saved, err := lost.addCopy(t)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if successor.runHours(t, 5); !slices.Contains(successor.files(t), saved.Name) {
+		t.Error("another ledger has deleted it")
+	}
+	_, err = lost.addCopy(t)
+	if _, refused := errors.AsType[*EarlierError](err); !refused {
+		t.Errorf("a copy beside the backups of another ledger: %v", err)
+	}
+}

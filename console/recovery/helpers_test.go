@@ -1,0 +1,143 @@
+package recovery
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+var asOperator = api.At{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}
+
+// restore previews a recovery and runs it. It checks that the preview changed nothing and was right, and that no step was refused.
+func (w *world) restore(in api.Recovery) api.Recovered {
+	w.t.Helper()
+	seq := w.view().Seq()
+	preview := w.run(w.preview, in)
+	if w.view().Seq() != seq {
+		w.t.Error("the preview wrote to the ledger")
+	}
+	done := w.run(w.recover, in)
+	if preview.Undo = done.Undo; !reflect.DeepEqual(preview, done) {
+		w.t.Errorf("the preview was\n%+v\nand the recovery\n%+v", preview, done)
+	}
+	for _, step := range done.Steps {
+		if step.Outcome == outcomeRefused || step.Outcome == outcomeDone && len(step.Fields) == 0 {
+			w.t.Errorf("refused, or without fields: %+v", step)
+		}
+	}
+	if err := w.view().Check(); err != nil {
+		w.t.Error(err)
+	}
+	return done
+}
+
+func (w *world) undo(done api.Recovered) api.Recovered {
+	w.t.Helper()
+	return w.restore(api.Recovery{Backup: done.Undo, Exactly: true, Also: done.UndoAlso})
+}
+
+// waiting returns the ids of the steps that wait to be chosen, sorted.
+func waiting(done api.Recovered) (ids []string) {
+	for _, step := range done.Steps {
+		if step.Outcome == outcomeWaits {
+			ids = append(ids, step.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+func (w *world) waits(done api.Recovered, want ...string) {
+	w.t.Helper()
+	if got := waiting(done); !slices.Equal(got, want) {
+		w.t.Errorf("waiting steps are %q, want %q", got, want)
+	}
+}
+
+// fieldsIn describes the fields of the steps with an id.
+func fieldsIn(done api.Recovered, id string) string {
+	var fields []string
+	for _, step := range done.Steps {
+		if step.ID != id {
+			continue
+		}
+		for _, f := range step.Fields {
+			fields = append(fields, fmt.Sprintf("%s %s>%s", f.Field, f.Current, f.New))
+		}
+		if step.Widens {
+			fields = append(fields, "widens")
+		}
+	}
+	return strings.Join(fields, "; ")
+}
+
+func (w *world) byProvider(p command.Payload) {
+	w.t.Helper()
+	if _, err := w.Put(w.t.Context(), command.Command{Organization: acme, Actor: "token:token", Payload: p}); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) delete() {
+	w.t.Helper()
+	if err := w.Delete(w.t.Context(), asOperator); err != nil {
+		w.t.Fatal(err)
+	}
+	if w.organization() != nil {
+		w.t.Fatal("the organization was not deleted")
+	}
+}
+
+func (w *world) user(id directory.ResourceID) *directory.User {
+	return orZero(w.organization().User(id))
+}
+
+func (w *world) role(id directory.ResourceID) directory.RoleID {
+	return accessOf(side{w.organization(), w.view()}, id).Role
+}
+
+func (w *world) connection() *directory.Connection {
+	return orZero(w.organization().Connection("entra"))
+}
+
+func (w *world) webhook() *directory.Webhook { return orZero(w.view().Webhook(acme, "hook")) }
+
+func (w *world) changeSettings(change func(*settings)) {
+	next := w.organization().Record().OrganizationFields
+	change(&next)
+	w.Must(acme, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields(next)})
+}
+
+func (w *world) changeConnection(change func(*command.PutConnection)) {
+	next := connectionFields(w.connection())
+	change(&next)
+	w.Must(acme, &next)
+}
+
+func (w *world) changeWebhook(change func(*command.PutWebhook)) {
+	next := webhookFields(w.webhook())
+	next.ExpectVersion = w.webhook().Version
+	change(&next)
+	w.Must(acme, &next)
+}
+
+// titled returns a user's fields with a title and a state.
+func titled(id directory.ResourceID, title string, active bool) command.UserFields {
+	fields := person(id, directory.SourceSCIM).UserFields
+	fields.Active, fields.Attributes = active, fmt.Sprintf(`{"userName":%q,"title":%q,"active":%t}`, fields.UserName, title, active)
+	return fields
+}
+
+// secure does one thing of each kind for safety.
+func (w *world) secure() {
+	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
+	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })
+	w.changeSettings(func(s *settings) { s.Withheld, s.SignIn.RequireSSO = []string{"title"}, true })
+	w.Must(acme, &command.MoveUser{ID: "cat", UserFields: person("kitty", directory.SourceInvited).UserFields})
+	w.Must(acme, &command.RevokeToken{ID: "token"})
+}
