@@ -3,8 +3,12 @@ package httpapi_test
 import (
 	"io"
 	"net/http"
+	"path"
 	"strings"
 	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
 )
 
 func TestConsole_restoreShowsFieldsAndChoices(t *testing.T) {
@@ -23,6 +27,24 @@ func TestConsole_restoreShowsFieldsAndChoices(t *testing.T) {
 	o.send("/console/acme/recovery", operator, "do=recover", "backup="+name, "parts=settings", "also=withheld_attributes:title")
 	if got := o.do(ask{method: "GET", path: acme}).body; strings.Contains(got, "Emca") || strings.Contains(got, "title") {
 		t.Errorf("the organization is %s", got)
+	}
+}
+
+func TestRecovery_keyOfTheRegionRestoresAnOwner(t *testing.T) {
+	o := newOffice(t)
+	o.keepBackups()
+	acme := o.organization("acme")
+	id, address := directory.OrganizationID(path.Base(acme)), "ann@acme.example"
+	o.ledger.Must(id, &command.CreateUser{
+		ID: "ann", Source: directory.SourceInvited, Invitation: command.Invitation{Grants: []command.Grant{{Role: directory.RoleOwner}}},
+		UserFields: command.UserFields{Active: true, UserName: address, UserNameKey: address, Attributes: "{}"},
+	})
+	name := backupIn(t, o.do(backUpNow))
+	o.ledger.Must(id, &command.DeleteUser{ID: "ann"})
+	key := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/keys", body: `{"name":"Backups","rights":["region:write"]}`})
+	got := o.do(ask{method: "POST", path: acme + "/recovery", body: `{"backup":"` + name + `"}`, token: "Bearer " + key["key"].(string)})
+	if !strings.Contains(got.body, `"done":1`) || !strings.Contains(got.body, `"new":"owner"`) {
+		t.Errorf("status %d: %s", got.status, got.body)
 	}
 }
 

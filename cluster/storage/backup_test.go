@@ -258,3 +258,27 @@ func FuzzReadLabel(f *testing.F) {
 		}
 	})
 }
+
+// The copy of a deleted organization is sealed like a backup, and names its ledger and the keys of its secrets.
+func TestBackup_ofOneOrganization(t *testing.T) {
+	old, s := seal.GenerateKeyring(), backupView(t, ourID, 3).Fork()
+	const id = "org-00001"
+	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().In(ourID.Region, ourID.Cluster, id), seal.NewSecret(marker))
+	if err != nil {
+		t.Fatal(err)
+	}
+	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Organization: id, Secret: secret})
+	s.SetFounded(s.At())
+	view, ring := s.Publish(), old.Rotate()
+	o, _ := view.Organization(id)
+	file := backupOf(t, view.Extract(o), ring)
+	if keys, err := BackupKeys(bytes.NewReader(file)); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
+		t.Errorf("keys %q, %v", keys, err)
+	}
+	if label, err := ReadBackupLabel(bytes.NewReader(file)); err != nil || !label.Founded.Equal(view.Founded().UTC()) {
+		t.Errorf("label %+v, %v", label, err)
+	}
+	if summary, err := VerifyBackup(bytes.NewReader(file), ring); err != nil || summary.Organizations != 1 || bytes.Contains(file, []byte(marker)) {
+		t.Errorf("summary %+v, %v", summary, err)
+	}
+}

@@ -22,7 +22,7 @@ const (
 // does not prevent the deletion.
 func (s *Service) Delete(ctx context.Context, at api.At) error {
 	return ledger.UntilFresh(func() error {
-		view, err := s.Viewer.View(ctx, state.Confirmed())
+		view, err := s.current(ctx)
 		if err != nil {
 			return err
 		}

@@ -91,7 +91,7 @@ func (r *recovery) run(ctx context.Context) error {
 func (r *recovery) openBackup(ctx, reading context.Context) (side, error) {
 	name := r.Backup
 	if name == "" {
-		view, err := r.service.Viewer.View(ctx, state.Confirmed())
+		view, err := r.service.current(ctx)
 		if err != nil {
 			return side{}, err
 		}
@@ -235,7 +235,12 @@ func (r *recovery) failed(ctx context.Context, now side, s step, err error) side
 }
 
 func (r *recovery) try(view *state.View, p command.Payload) (command.Result, *state.View) {
-	return r.service.Try(view, command.Command{Organization: directory.OrganizationID(r.at.Organization), Actor: r.at.Actor, Payload: p})
+	return r.service.Try(view, r.command(p))
+}
+
+// command is the same for a preview and for the action. The right to restore includes the organization's owners.
+func (r *recovery) command(p command.Payload) command.Command {
+	return command.Command{Organization: directory.OrganizationID(r.at.Organization), Actor: r.at.Actor, Payload: p}
 }
 
 // commit applies a command to the ledger, or in a preview to a copy, and returns the view after it.
@@ -244,7 +249,7 @@ func (r *recovery) commit(ctx context.Context, view *state.View, p command.Paylo
 		result, next := r.try(view, p)
 		return next, result.Err()
 	}
-	result, err := r.service.Propose(ctx, r.at, p)
+	result, err := r.service.Put(ctx, r.command(p))
 	if err != nil {
 		return nil, err
 	}

@@ -206,7 +206,7 @@ func TestOrgRestore_everything(t *testing.T) {
 	s.run("domain", "verify", "acme", "hopper.example")
 	const name = "us-20261222T200000Z.backup"
 	s.run("backup", "create", "--out", filepath.Join(place, name))
-	withLogs, before := s.exported("index", "audit"), s.exported("index", "audit", "sync-log", "losses")
+	before := s.exported("index", "audit", "sync-log", "losses")
 
 	restore := []string{"org", "restore", "acme", "--from", name, "--yes"}
 	for _, line := range []string{"token revoke acme", "key revoke --of acme", "webhook delete --of acme", "connection delete acme"} {
@@ -229,6 +229,7 @@ func TestOrgRestore_everything(t *testing.T) {
 	s.run("domain", "verify", "acme", "hopper.example")
 	sameFiles(t, s.exported(), before, `"(version|since|cursor|\w+_at)": .*`)
 
+	withLogs := s.exported("index", "audit")
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
 	sameFiles(t, s.exported(), withLogs, `"cursor": .*`) // receivers are told to read a snapshot
