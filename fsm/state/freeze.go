@@ -11,6 +11,8 @@ var Freezes = declare(table[*directory.Freeze]{
 	order:   func(a, b *directory.Freeze) bool { return a.Organization < b.Organization },
 	version: func(f *directory.Freeze) uint64 { return f.Seq },
 	end:     func(f *directory.Freeze) directory.Time { return f.Expires },
+
+	impersonal: "It has the ids of organizations.",
 })
 
 // Freeze returns the active freeze of an organization.

@@ -14,10 +14,12 @@ var credentialKinds = []string{"token", "client", "key", "setup link"}
 
 // checkRevocations checks that what was done for safety is undone only by a caller who chose exactly that.
 func (t *transition) checkRevocations() {
-	for _, id := range t.chosen {
-		delete(t.revoked, id)
-		if t.action.operation == do.RecoverOrganization.ID { // The caller chose the secret in the backup.
-			maps.DeleteFunc(t.retired, func(_, owner string) bool { return owner == id })
+	for _, choice := range t.chosen {
+		delete(t.revoked, choice)
+		id, field, _ := strings.Cut(choice, ":")
+		returns := field == "" && t.before.find("connection", id) == nil && t.before.find("webhook", id) == nil
+		if t.action.operation == do.RecoverOrganization.ID && (strings.HasSuffix(field, "secret") || returns || t.lossy) {
+			maps.DeleteFunc(t.retired, func(_, owner string) bool { return owner == id }) // The caller chose the secret in the backup.
 			delete(t.secrets, id)
 		}
 	}
@@ -46,13 +48,12 @@ func (t *transition) checkRevocations() {
 
 func (t *transition) checkSettings() {
 	before, after := t.before.record(), t.after.record()
-	chose := func(setting string) bool { return t.chose(setting) || t.chose(t.id) }
 	for _, name := range before.texts("withheld_attributes") {
-		if !slices.Contains(after.texts("withheld_attributes"), name) && !chose("withheld_attributes") && !chose(name) {
+		if !slices.Contains(after.texts("withheld_attributes"), name) && !t.chose("withheld_attributes") && !t.chose("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}
 	}
-	if before.object("sign_in").is("require_sso") && !after.object("sign_in").is("require_sso") && !chose("require_sso") {
+	if before.object("sign_in").is("require_sso") && !after.object("sign_in").is("require_sso") && !t.chose("sign_in.require_sso") {
 		t.fail(revocations, "single sign-on is no longer required", "%s", t.slug)
 	}
 	if before.is("suspended") && !after.is("suspended") && !t.chose("suspended") {

@@ -47,6 +47,10 @@ var peopleSteps = []stepKind{
 		user := t.unmanaged()
 		t.do(do.UpdateUser.Row, object{"display_name": "Renamed " + t.ownPerson(user).marker()}, user.id())
 	}},
+	{2, func(t *turn) {
+		user := t.user()
+		t.choosing(user.id()).do(do.UpdateUser.Row, object{"active": !user.is("active")}, user.id())
+	}},
 	{4, func(t *turn) {
 		t.doWithQuery(do.DeleteUser.Row, pick(t, "", "", "?erase=true"), nil, t.unmanaged().id())
 	}},

@@ -16,7 +16,7 @@ func (t *turn) restoreRequest() (request object, also []string) {
 			}
 		}
 		// Steps are sorted by id within a part, and ids differ between runs.
-		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(t.names[a], t.names[b]) })
+		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(t.withNames(a), t.withNames(b)) })
 		if len(held) > 0 {
 			also = []string{pick(t, held...)}
 			request["also"] = also
@@ -60,7 +60,11 @@ func derived(c change) bool {
 // checkListed checks that a preview had a step for each resource that changed.
 func (t *turn) checkListed(predicted object, before *observation) {
 	for _, c := range changes(before.facts, t.now.facts) {
-		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool { return step.id() == c.id && step["outcome"] == "done" })
+		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool {
+			resource, _, _ := strings.Cut(step.id(), ":") // A step may be about one field.
+			ofOrganization := c.kind == "organization" && (step["part"] == "settings" || step["part"] == "domains")
+			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
+		})
 		if !listed && (!derived(c) || predicted.number("done") == 0) {
 			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c, encode(predicted["steps"]))
 		}
@@ -74,32 +78,29 @@ func (t *turn) restoreAndUndo() {
 	if restored.text("undo") == "" || t.chance(50) {
 		return
 	}
-	between := t.now
-	if t.restore(object{"backup": restored["undo"], "exactly": true}, nil) == nil {
+	undo := object{"backup": restored["undo"], "exactly": true}
+	if also := restored.texts("undo_also"); len(also) > 0 {
+		undo["also"] = also
+	}
+	if t.restore(undo, restored.texts("undo_also")) == nil {
 		t.fail(previews, "an undo was refused", "%s", restored["undo"])
 	}
 	for _, c := range changes(before.facts, t.now.facts) {
-		if !t.undoMayLeave(c, between) {
+		if !undoMayLeave(c) {
 			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v", c)
 		}
 	}
 }
 
-// undoMayLeave reports whether another guarantee forbids an undo to revert a change.
-func (t *turn) undoMayLeave(c change, between *observation) bool {
+// undoMayLeave reports whether an undo may leave a change.
+func undoMayLeave(c change) bool {
 	switch c.kind {
 	case "session", "link": // They end with their user or connection, and never return.
 		return c.after == ""
-	case "token", "client", "key":
-		return c.after == ""
-	case "deleted user": // It has another time of deletion.
-		return true
-	case "connection":
-		return c.field == "enabled" && c.after == "false" || c.field == "rotating"
-	case "schema":
+	case "deleted user": // What the restore created is deleted, and what it restored has another time of deletion.
+		return c.before == "" || c.field == "deleted"
+	case "schema": // It only grows.
 		return c.field == "attributes" && len(c.after) > len(c.before)
-	case "organization":
-		return c.field == "sign_in" && between.record().object("sign_in").is("require_sso")
 	}
 	return false
 }
@@ -127,8 +128,18 @@ func (t *turn) deleteOrganization() {
 func (t *turn) restoreDeleted() {
 	before, lossy := t.now, t.lossy
 	s := t.subturn()
-	if s.restore(s.restoreRequest()) == nil || t.deleted {
+	request, also := s.restoreRequest()
+	onlyUndo := !lossy && t.chance(40)
+	if onlyUndo {
+		request, also = object{}, nil
+	}
+	if s.restore(request, also) == nil || t.deleted {
 		t.fail(availability, "a deleted organization cannot be restored", "%s", t.slug)
+	}
+	for _, c := range changes(before.facts, t.now.facts) {
+		if onlyUndo && c.kind != "session" {
+			t.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
+		}
 	}
 	for _, user := range before.resources["user"] {
 		if t.now.find("user", user.id()) == nil && !lossy && user.object("invitation")["expires_at"] == nil {

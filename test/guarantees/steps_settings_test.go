@@ -105,9 +105,9 @@ var settingSteps = []stepKind{
 		t.updateOrganization("withheld_attributes", object{"withheld_attributes": withheld})
 	}},
 	{2, func(t *turn) {
-		t.updateOrganization("require_sso", object{"sign_in": object{"require_sso": t.chance(70)}})
+		t.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": t.chance(70)}})
 	}},
-	{1, func(t *turn) { t.choosing("require_sso").do(do.StopRequiringSSO.Row, nil) }},
+	{1, func(t *turn) { t.choosing("sign_in.require_sso").do(do.StopRequiringSSO.Row, nil) }},
 	{1, func(t *turn) { t.updateOrganization("suspended", object{"suspended": t.chance(40)}) }},
 	{1, func(t *turn) {
 		t.updateOrganization("name", object{"name": pick(t, "acme", "globex", "initech"), "delete_policy": pick(t, "delete", "deactivate")})
