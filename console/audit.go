@@ -185,7 +185,13 @@ func mentionsIn(view *state.View, o *state.Organization, row *directory.AuditRow
 			mentions = append(mentions, api.Mention{ID: row.Subject, Kind: "loss"})
 		}
 	}
-	for _, text := range []string{row.Actor, row.Subject, row.Detail} {
+	texts := []string{row.Actor, row.Subject, row.Detail}
+	for _, change := range row.Changes {
+		if change.Field == "key_created_by" {
+			texts = append(texts, change.New)
+		}
+	}
+	for _, text := range texts {
 		for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,:", r) }) {
 			if kind, name := nameOf(view, o, word); kind != "" {
 				mentions = append(mentions, api.Mention{ID: word, Kind: kind, Name: name})

@@ -49,9 +49,6 @@ func (s *Service) inviteUser(ctx context.Context, at api.At, in api.NewUser) (ap
 func (s *Service) sendInvitation(ctx context.Context, at api.At, in api.InvitationAgain) (shown api.UserWithGroups, err error) {
 	id := directory.ResourceID(at.ID)
 	err = s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
-		if err := s.access.MayManage(o, at, id); err != nil {
-			return err
-		}
 		again := &command.SendInvitation{ID: id}
 		if in.Expires != nil {
 			again.Expires = directory.Time(in.Expires.UnixMicro())

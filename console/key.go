@@ -20,11 +20,12 @@ const (
 	// consoleLinkLife is how long a link that opens the console may be on its way.
 	consoleLinkLife = 10 * time.Minute
 
-	prefixKey  = "key:"   // of the actor that a key is
-	prefixUser = "user:"  // of one that is a person
-	ofRegion   = "region" // subjects about which a key of an organization cannot have a right
-	ofApps     = "applications"
+	// maxCreators limits the creators that a key remembers. It is above the number of keys that can exist in one line of descent.
+	maxCreators = 2*directory.MaxKeys + 2
 )
+
+// regionSubjects are those for which a key of an organization cannot have a right.
+var regionSubjects = []string{"region", "backups", "nodes", "applications"}
 
 // createOrganizationKey makes a key that acts as an owner of the organization, as far as its rights go. It is given here and never again.
 // Errors: KindInvalid with the field, KindForbidden for rights that the caller lacks, KindNotFound, KindTooLarge when there are too many.
@@ -41,7 +42,7 @@ func (s *Service) createKey(ctx context.Context, at api.At, in api.NewRegionKey)
 		return api.CreatedKey{}, err
 	}
 	for _, right := range in.Rights {
-		if subject, _, _ := strings.Cut(right, ":"); at.Organization != "" && (subject == ofRegion || subject == ofApps) {
+		if subject, _, _ := strings.Cut(right, ":"); at.Organization != "" && slices.Contains(regionSubjects, subject) {
 			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights", "a key of an organization cannot have the right %s", right)
 		}
 	}
@@ -53,7 +54,7 @@ func (s *Service) createKey(ctx context.Context, at api.At, in api.NewRegionKey)
 }
 
 // mintKey completes a key, puts it into the ledger, and returns the view that it was checked against and the secret. It can do nothing
-// that its maker may not, and what a key makes does not outlive it.
+// that its maker may not, and what a key makes expires with it at the latest.
 func (s *Service) mintKey(ctx context.Context, at api.At, key *directory.Key, end *time.Time, life time.Duration) (*state.View, string, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -64,7 +65,14 @@ func (s *Service) mintKey(ctx context.Context, at api.At, key *directory.Key, en
 	if end != nil {
 		key.Expires = directory.Time(end.UnixMicro())
 	}
-	if maker, ok := keyOfActor(view, at); ok && key.Expires > maker.Expires {
+	maker, byKey := view.KeyOfActor(directory.OrganizationID(at.Organization), at.Actor)
+	if !byKey && strings.HasPrefix(at.Actor, directory.ActorKeyPrefix) {
+		return nil, "", notAKey() // It was revoked after the request was authenticated.
+	}
+	if view.Level() >= command.TenthLevel {
+		key.SeparateOwners, key.Creators = true, append(inheritedCreators(view, maker), at.Actor)
+	}
+	if byKey && key.Expires > maker.Expires {
 		if end != nil {
 			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at", "expires_at must not be after the end of the key that asks")
 		}
@@ -99,6 +107,21 @@ func (s *Service) mintKey(ctx context.Context, at api.At, key *directory.Key, en
 	result, err := s.Propose(ctx, at, &command.CreateKey{ID: key.ID, Hash: hash, For: key.Kind, KeyFields: key.KeyFields})
 	key.Created = result.Created
 	return view, text, err
+}
+
+// inheritedCreators returns the creators of a key for the keys that it creates; maker may be nil. Keys that replace themselves form a long
+// line, from which the oldest revoked key is dropped.
+func inheritedCreators(view *state.View, maker *directory.Key) []string {
+	if maker == nil {
+		return nil
+	}
+	creators := view.CreatorsOf(maker)
+	for i := 1; i < len(creators) && len(creators) >= maxCreators; i++ {
+		if _, exists := view.KeyOfActor(maker.Organization, creators[i]); !exists {
+			return slices.Delete(creators, i, i+1)
+		}
+	}
+	return creators
 }
 
 // createConsoleLink makes a link that opens the console in the operator's browser, once. Errors: KindForbidden for a key.
@@ -141,16 +164,9 @@ func (s *Service) keysOf(ctx context.Context, at api.At, wanted func(*directory.
 	return view, keys, nil
 }
 
-// revokeKey removes a key of any kind; every node refuses it, and the browsers that it opened, as soon as it has applied the command.
-// Errors: KindNotFound.
-func (s *Service) revokeKey(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.DeleteKey{ID: directory.KeyID(at.ID)})
-	return api.None{}, err
-}
-
 func (s *Service) showKey(view *state.View, k *directory.Key) api.Key {
 	shown := api.Key{
-		ID: string(k.ID), Kind: "program", Name: k.Name, Hint: k.Hint, Rights: k.Rights, Organizations: idsOf[string](k.Organizations), Attributes: k.Attributes,
+		ID: string(k.ID), Kind: "program", Name: k.Name, Hint: k.Hint, Rights: k.EffectiveRights(), Organizations: idsOf[string](k.Organizations), Attributes: k.Attributes,
 		Maker: k.Actor, MakerLeft: s.makerLeft(view, k), Created: k.Created.UTC(), Expires: k.Expires.UTC(), LastUsed: k.LastUsed.UTCOrNil(), LastIP: k.LastIP,
 	}
 	if k.Kind == directory.KeyOfBrowser {
@@ -162,12 +178,11 @@ func (s *Service) showKey(view *state.View, k *directory.Key) api.Key {
 // makerLeft reports whether the owner, or the key, that made a key could not make it any more.
 func (s *Service) makerLeft(view *state.View, k *directory.Key) bool {
 	now := directory.Time(s.deps.Now().UnixMicro())
-	at := api.At{Caller: api.Caller{Actor: k.Actor}, Organization: string(k.Organization)}
-	if strings.HasPrefix(k.Actor, prefixKey) {
-		maker, ok := keyOfActor(view, at)
+	if strings.HasPrefix(k.Actor, directory.ActorKeyPrefix) {
+		maker, ok := view.KeyOfActor(k.Organization, k.Actor)
 		return !ok || maker.Expired(now)
 	}
-	id, person := strings.CutPrefix(k.Actor, prefixUser)
+	id, person := strings.CutPrefix(k.Actor, directory.ActorUserPrefix)
 	if !person {
 		return false
 	}
@@ -177,19 +192,6 @@ func (s *Service) makerLeft(view *state.View, k *directory.Key) bool {
 	}
 	user, ok := o.User(directory.ResourceID(id))
 	return !ok || !user.Active || standingOf(o, user, now) < api.Owner
-}
-
-// keyOfActor finds the key that somebody is: one of the organization that it is about, or of the region.
-func keyOfActor(view *state.View, at api.At) (*directory.Key, bool) {
-	id, ok := strings.CutPrefix(at.Actor, prefixKey)
-	if !ok {
-		return nil, false
-	}
-	key, ok := view.Key(directory.OrganizationID(at.Organization), directory.KeyID(id))
-	if !ok {
-		key, ok = view.Key("", directory.KeyID(id))
-	}
-	return key, ok
 }
 
 // idsOf returns ids as another kind of text.

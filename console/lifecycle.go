@@ -38,8 +38,13 @@ func (s *Service) convertUsers(ctx context.Context, at api.At, in api.UserConver
 const maxPlanned = 1000
 
 // renameUsers calls every user but the root user by the primary e-mail address, all or none, and returns what was planned the
-// moment before; a dry run writes nothing. Errors: KindConflict when names collide, KindNotFound.
-func (s *Service) renameUsers(ctx context.Context, at api.At, o *state.Organization, in api.UserRenaming) (api.UserRenamingResult, error) {
+// moment before; a dry run writes nothing, and lists collisions instead of failing. Errors: KindConflict when names collide, KindForbidden
+// for an owner, KindNotFound.
+func (s *Service) renameUsers(ctx context.Context, at api.At, in api.UserRenaming) (api.UserRenamingResult, error) {
+	view, o, err := s.Read(ctx, at)
+	if err != nil {
+		return api.UserRenamingResult{}, err
+	}
 	renames, collisions := o.RenamePlan()
 	plan := api.UserRenamingResult{
 		DryRun: in.DryRun, Count: len(renames), CollisionCount: len(collisions),
@@ -50,10 +55,11 @@ func (s *Service) renameUsers(ctx context.Context, at api.At, o *state.Organizat
 			return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, With: string(c.With.ID)}
 		}),
 	}
-	if in.DryRun {
-		return plan, nil
+	if !in.DryRun {
+		_, err = s.ProposeNoted(ctx, at, directory.SyncRename, &command.RenameUsers{})
+	} else if len(collisions) == 0 {
+		_, err = s.Preview(view, at, &command.RenameUsers{})
 	}
-	_, err := s.ProposeNoted(ctx, at, directory.SyncRename, &command.RenameUsers{})
 	return plan, err
 }
 

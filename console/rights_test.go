@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -24,7 +25,7 @@ func rights(t *testing.T) []string {
 // Every right that an operation wants can be given, and every one that can be given opens something.
 func TestRights(t *testing.T) {
 	given := rights(t)
-	opens := make(map[string]bool)
+	opens := map[string]bool{"owners:write": true} // It widens what other rights open.
 	for _, o := range wantingRights() {
 		subject, does, _ := strings.Cut(o.Right, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, does) || !slices.Contains(given, subject+":"+strings.Replace(does, "set-up", "write", 1)) {
@@ -69,5 +70,46 @@ func TestRights_sessions(t *testing.T) {
 		if o.May(narrow) != ends || ends && (!o.May(wide) || o.May(reader)) {
 			t.Errorf("%s: sessions:write %t, people:write %t, people:read %t", o.ID, o.May(narrow), o.May(wide), o.May(reader))
 		}
+	}
+}
+
+func TestRights_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
+	const (
+		readsBackups = "getBackup getLastBackup listBackups"
+		writesNodes  = "allowMember keepMember listMembers removeMember transferLeader"
+	)
+	opened := func(right string) (ids []string) {
+		for _, o := range wantingRights() {
+			if o.May(api.Caller{Authority: api.Operator, Rights: []string{right}}) {
+				ids = append(ids, o.ID)
+			}
+		}
+		return slices.Sorted(slices.Values(ids))
+	}
+	for right, want := range map[string]string{
+		"backups:read": readsBackups, "backups:write": "createBackup " + readsBackups, "nodes:read": "listMembers", "nodes:write": writesNodes,
+	} {
+		if got := strings.Join(opened(right), " "); got != want {
+			t.Errorf("%s opens %s, want %s", right, got, want)
+		}
+	}
+	for right, want := range map[string]string{
+		"region:read": readsBackups + " listMembers", "region:write": "importPart recoverOrganization createBackup " + readsBackups + " " + writesNodes,
+	} {
+		for id := range strings.FieldsSeq(want) {
+			if !slices.Contains(opened(right), id) {
+				t.Errorf("%s no longer opens %s", right, id)
+			}
+		}
+	}
+	if reader := opened("region:read"); slices.Contains(reader, "createBackup") || slices.Contains(reader, "removeMember") {
+		t.Errorf("region:read opens %v", reader)
+	}
+	if restorer := (api.Caller{Authority: api.Operator, Rights: []string{"region:write"}}); !restorer.MayChangeOwners() {
+		t.Error("region:write cannot restore owners")
+	}
+	h := newHarness(t)
+	for _, right := range []string{"backups:read", "nodes:write"} {
+		refused(t, h, api.Do.CreateOrganizationKey, at(h.organization(t, right[:5])), directory.KindInvalid, "rights", api.NewKey{Name: "x", Rights: []string{right}})
 	}
 }

@@ -85,10 +85,10 @@ func New(deps Deps) (*Service, error) {
 		}
 	}
 	deps.Viewer = ledger.Viewer{Viewer: deps.Viewer}
-	books := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer}
+	books := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer, Try: deps.Try}
 	feed := events.New(deps.Viewer)
 	s := &Service{
-		Ledger: books, deps: deps, Events: feed, access: access.New(books, deps.NewID, deps.Now, deps.Try),
+		Ledger: books, deps: deps, Events: feed, access: access.New(books, deps.NewID, deps.Now),
 		typed:   deps.Keyring.Box("typed secret", deps.Identity.Region, deps.Identity.Cluster),
 		cookies: deps.Keyring.Box("console cookie", deps.Identity.Region, deps.Identity.Cluster),
 		Webhooks: webhook.New(webhook.Deps{

@@ -46,6 +46,11 @@ func (s *Service) listSetupLinks(ctx context.Context, at api.At, _ api.None) (ap
 	return api.SetupLinks{Links: ledger.Each(links, func(k *directory.Key) api.SetupLink { return s.showSetupLink(view, k) })}, err
 }
 
+// revokeSetupLink revokes a link, and signs out the browsers that it opened. Errors: KindNotFound.
+func (s *Service) revokeSetupLink(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	return s.revokeKey(ctx, at, api.KeyRevocation{})
+}
+
 func (s *Service) showSetupLink(view *state.View, k *directory.Key) api.SetupLink {
 	return api.SetupLink{
 		ID: string(k.ID), Name: k.Name, Steps: ledger.Each(k.Rights, func(right string) string { return strings.TrimSuffix(right, setsUp) }),

@@ -232,9 +232,6 @@ func (s *Service) deleteUser(ctx context.Context, at api.At, in api.UserDeletion
 			return directory.Errorf(directory.KindConflict, "",
 				"the organization's identity provider provisions this user: delete it there, or convert it to an invited user first")
 		}
-		if err := s.access.MayManage(o, at, id); err != nil {
-			return err
-		}
 		if err := s.access.StaysOwned(o, at, id); err != nil {
 			return err
 		}

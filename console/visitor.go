@@ -72,8 +72,8 @@ func (s *Service) used(key *directory.Key, ip string) {
 // The guest may also read the organization's name.
 func callerWith(key *directory.Key) api.Caller {
 	caller := api.Caller{
-		Actor: prefixKey + string(key.ID), Name: key.Name, Authority: api.Operator, Organization: string(key.Organization),
-		Rights: key.Rights, Organizations: idsOf[string](key.Organizations), Attributes: key.Attributes,
+		Actor: directory.ActorKeyPrefix + string(key.ID), Name: key.Name, Authority: api.Operator, Organization: string(key.Organization),
+		Rights: key.EffectiveRights(), Organizations: idsOf[string](key.Organizations), Attributes: key.Attributes,
 	}
 	if key.Organization != "" {
 		caller.Authority = api.Owner

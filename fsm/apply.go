@@ -33,6 +33,8 @@ type applying struct {
 
 	cause directory.Taking   // why people lose something, where the rule knows more than its kind
 	lost  []directory.Number // who lost a place in a group, or the account
+
+	signInOf *directory.User // whose invitation, credentials or linked account the command changes
 }
 
 func newApplying(s *state.State, c *command.Command) *applying {
@@ -205,6 +207,9 @@ func (tx *applying) apply(c *command.Command) (command.Result, *directory.Error)
 	if refusal := tx.deleting(c.Payload.Kind()); refusal != nil {
 		return command.Result{}, refusal
 	}
+	if c.ProtectOwners {
+		apply = protectingOwners(apply)
+	}
 	result, refusal := apply(tx, c.Payload)
 	if refusal == nil && result.Changed {
 		tx.audit()
@@ -269,12 +274,15 @@ func raiseLevel(tx *applying, p *command.RaiseLevel) (command.Result, *directory
 		tx.state.SetFounded(tx.now)
 	}
 	begins := tx.state.Level() < command.FifthLevel && p.Level >= command.FifthLevel
-	completes := tx.state.Level() < command.TenthLevel && p.Level >= command.TenthLevel
+	reachesTen := tx.state.Level() < command.TenthLevel && p.Level >= command.TenthLevel
+	if reachesTen {
+		tx.recordKeyCreators()
+	}
 	tx.state.SetLevel(p.Level)
 	if begins {
 		tx.state.BeginFeed(tx.seq)
 	}
-	if completes {
+	if reachesTen {
 		tx.completeErasures()
 	}
 	return tx.changed(tx.now), nil

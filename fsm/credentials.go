@@ -153,6 +153,7 @@ func deleteCredentials(tx *applying, o *state.Organization, p *command.DeleteCre
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "this address has neither passkey nor recovery code")
 	}
+	tx.signInOf = accountAt(o, p.Email)
 	endLocalSessions(tx, o, present)
 	next := directory.Credentials{Organization: present.Organization, Email: present.Email, Created: present.Created}
 	tx.tell("credentials.deleted", p.Email, "")

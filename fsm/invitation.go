@@ -144,6 +144,7 @@ func sendInvitation(tx *applying, o *state.Organization, p *command.SendInvitati
 		next.Expires = p.Expires
 	}
 	state.Invitations.Put(o, &next)
+	tx.signInOf = user
 	tx.message(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	tx.tellByHand("user.invited_again", string(p.ID), "")
 	return tx.changed(user.Created), nil

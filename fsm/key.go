@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 
 	"domicile/fsm/command"
@@ -17,6 +18,12 @@ func createKey(tx *applying, p *command.CreateKey) (command.Result, *directory.E
 	}
 	if _, ok := tx.state.Organization(key.Organization); !ok && key.Organization != "" {
 		return command.Result{}, missing("organization", key.Organization)
+	}
+	// A request that was under way when its key was revoked must not leave a successor behind.
+	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
+		if _, exists := tx.state.KeyOfActor(key.Organization, tx.actor); !exists {
+			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "", "the key of this request was revoked")
+		}
 	}
 	_, idTaken := tx.state.Key(key.Organization, key.ID)
 	if _, hashTaken := tx.state.KeyByHash(key.Hash); idTaken || hashTaken {
@@ -85,4 +92,20 @@ func touchKey(tx *applying, use *command.TokenUse) bool {
 	next.LastUsed, next.LastIP = at, strings.Clone(use.IP)
 	state.Keys.Put(tx.state, &next)
 	return true
+}
+
+// recordKeyCreators stores the creators of existing keys while the keys in between still exist.
+func (tx *applying) recordKeyCreators() {
+	for _, key := range slices.Collect(tx.state.AllKeys()) {
+		next := *key
+		next.Creators = tx.state.CreatorsOf(key)
+		state.Keys.Put(tx.state, &next)
+	}
+}
+
+// tellKeyOrigin adds to the audit row the person behind the key that sent the command, if a key did.
+func (tx *applying) tellKeyOrigin() {
+	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
+		tx.told.Changes = append(tx.told.Changes, directory.AuditChange{Field: "key_created_by", New: tx.state.CreatorsOf(key)[0]})
+	}
 }

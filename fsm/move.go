@@ -66,6 +66,9 @@ func stepMove(tx *applying, o *state.Organization, p *command.StepMove) (command
 		state.Moves.Put(tx.state, next)
 	}
 	tx.tellOfCluster(event, o, &next.Other)
+	if old.State == directory.MoveRequested && p.To == directory.MoveConsented {
+		tx.tellKeyOrigin()
+	}
 	return tx.changed(tx.now), nil
 }
 

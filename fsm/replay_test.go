@@ -108,6 +108,7 @@ var replays = []replay{
 	}},
 	{"replay_10_unverified", false, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
 	{"replay_10_deletion", false, []string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"}},
+	{"replay_10_permissions", false, []string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }

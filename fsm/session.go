@@ -283,6 +283,7 @@ func deleteLink(tx *applying, o *state.Organization, p *command.DeleteLink) (com
 	}
 	state.Links.Delete(o, link)
 	if user, ok := o.User(link.User); ok {
+		tx.signInOf = user
 		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
 	}
 	tx.tell("link.deleted", string(p.Connection), "")

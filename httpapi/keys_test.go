@@ -243,7 +243,8 @@ func TestKeys_everyRoute(t *testing.T) {
 			}
 			about, wants, _ := strings.Cut(r.Right, ":")
 			got := o.do(ask{method: r.Method, path: nothing.ReplaceAllString(r.Path, "none"), body: bodyFor(r), token: token})
-			lets := about == subject && (does == "write" || wants == "read") || right == "people:write" && about == "sessions"
+			covers := about == subject || subject == "region" && (about == "backups" || about == "nodes")
+			lets := covers && (does == "write" || wants == "read") || right == "people:write" && about == "sessions"
 			if lets == strings.Contains(got.body, "this key has not the right") {
 				t.Errorf("%s, %s %s, which wants %s: status %d: %s", right, r.Method, r.Path, r.Right, got.status, got.body)
 			}

@@ -8,21 +8,52 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"domicile/internal/release"
 )
 
-// TestOpenAPI_onlyGrows compares with the document of the last release, which `go test ./httpapi -run TestOpenAPI -openapi FILE`
-// wrote at its commit: what a client may rely on is there, with the same type, and its requests need nothing more.
-func TestOpenAPI_onlyGrows(t *testing.T) {
-	text, err := os.ReadFile("testdata/openapi-v0.6.json")
+// releasedContract reads the document that was saved for a release.
+func releasedContract(t *testing.T, version string) contract {
+	t.Helper()
+	file := "testdata/openapi-" + version + ".json"
+	text, err := os.ReadFile(file)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v; at the commit of %s, save it with: go test ./httpapi -run TestOpenAPI_isTheRoutes -openapi %s", err, version, file)
 	}
+	return readContract(t, text)
+}
+
+func presentContract(t *testing.T) contract {
+	t.Helper()
 	doc, _ := document(t)
-	present, err := json.Marshal(doc)
+	text, err := json.Marshal(doc)
 	if err != nil {
 		t.Fatal(err)
 	}
-	released, today := readContract(t, text), readContract(t, present)
+	return readContract(t, text)
+}
+
+// lastRelease returns the version in the last line of RELEASES.
+func lastRelease(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile("../RELEASES")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	version, _, _ := strings.Cut(lines[len(lines)-1], " ")
+	return version
+}
+
+// TestOpenAPI_onlyGrows compares with the document of the last release: what a client may rely on is there, with the same type, and its
+// requests need nothing more. The commit that drops -dev from the version must save its own document for the next comparison.
+func TestOpenAPI_onlyGrows(t *testing.T) {
+	released, today := releasedContract(t, lastRelease(t)), presentContract(t)
+	if version := release.Version(); !strings.Contains(version, "-dev") {
+		if saved := releasedContract(t, version); !maps.Equal(saved.offers, today.offers) || !maps.Equal(saved.needs, today.needs) {
+			t.Errorf("the document that was saved for %s is not the present one; save it again", version)
+		}
+	}
 	if len(released.offers) < 1000 {
 		t.Errorf("the released document offers only %d things", len(released.offers))
 	}

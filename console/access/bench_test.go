@@ -116,7 +116,7 @@ func BenchmarkAccess(b *testing.B) {
 			}
 		})
 		run("page of 100 members", settings.Mode, func(b *testing.B) {
-			service := access.New(ledger.Ledger{Proposer: l, Viewer: l}, nil, l.Now, fsm.DryRun)
+			service := access.New(ledger.Ledger{Proposer: l, Viewer: l, Try: fsm.DryRun}, nil, l.Now)
 			teams := slices.DeleteFunc(slices.Collect(access.Teams(o, "")), func(t access.Team) bool {
 				return settings.Mode == directory.AccessAuto && t.Group == nil // nobody is in it
 			})

@@ -99,9 +99,6 @@ func Invitation(o *state.Organization, at api.At, in *api.NewUser) (command.Invi
 	case in.Confirm && !at.Authority.May(api.Owner):
 		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner may confirm this")
 	case role != "" && role != directory.RoleMember:
-		if err := mayName(at, role); err != nil {
-			return invitation, err
-		}
 		invitation.Grants = append(invitation.Grants, command.Grant{Role: role})
 	}
 	for _, invited := range in.Teams {

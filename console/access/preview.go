@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"domicile/console/ledger"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -16,6 +15,7 @@ import (
 // PreviewSettings tells what other rules would change, and changes nothing. Errors: KindInvalid with the field, KindForbidden for more than
 // the caller has, KindNotFound.
 func (s *Service) PreviewSettings(ctx context.Context, at api.At, in api.AccessTrial) (api.AccessPreview, error) {
+	at.Rights = nil // A key that may only read sees what teams:write would do.
 	c, err := s.chosenAccess(ctx, at, &in.AccessFields, in.Convert)
 	if err != nil {
 		return api.AccessPreview{}, err
@@ -51,8 +51,8 @@ func (s *Service) after(at api.At, c *choice) (*state.Organization, error) {
 	if c.changesNothing() {
 		return c.o, nil
 	}
-	result, view := s.try(c.view, command.Command{Organization: c.o.Record().ID, Actor: at.Actor, Payload: c.change})
-	if err := result.Err(); err != nil {
+	view, err := s.Preview(c.view, at, c.change)
+	if err != nil {
 		return nil, err
 	}
 	return ledger.Find(view, at)

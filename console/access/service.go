@@ -4,9 +4,7 @@ import (
 	"time"
 
 	"domicile/console/ledger"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/state"
 )
 
 // Service runs the console's operations about teams, roles and what groups lead to. It is safe for concurrent use. Its errors are
@@ -15,16 +13,15 @@ type Service struct {
 	ledger.Ledger
 	newID func() string
 	clock func() time.Time
-	try   Try
 	sizes counts // of teams
 }
 
 // Try applies a command to a throw-away copy of a view (fsm.DryRun), for previews.
-type Try = func(*state.View, command.Command) (command.Result, *state.View)
+type Try = ledger.Try
 
 // New returns a Service.
-func New(books ledger.Ledger, newID func() string, clock func() time.Time, try Try) *Service {
-	return &Service{Ledger: books, newID: newID, clock: clock, try: try}
+func New(books ledger.Ledger, newID func() string, clock func() time.Time) *Service {
+	return &Service{Ledger: books, newID: newID, clock: clock}
 }
 
 // now is the time by which access that has an end is judged.

@@ -39,11 +39,11 @@ func (s *Service) PutSettings(ctx context.Context, at api.At, in api.AccessChang
 			outdated = directory.Errorf(directory.KindStale, "version", "somebody has changed the rules meanwhile: look at them again")
 			return nil
 		}
-		if err := confirmed(present, next, in.Confirm); err != nil {
-			return err
-		}
 		now, err := s.preview(at, c, api.Paging{})
 		if err != nil {
+			return err
+		}
+		if err := confirmed(present, next, in.Confirm); err != nil {
 			return err
 		}
 		if now.Digest != in.Preview {
@@ -107,43 +107,13 @@ func (s *Service) chosenAccess(ctx context.Context, at api.At, in *api.AccessFie
 		Teams: names.teams("manual.teams", in.Manual.Teams),
 	}
 	settings.Guard = directory.Guard{People: in.Guard.People, Percent: in.Guard.Percent, Window: directory.Time(in.Guard.Window) * 1_000_000}
-	if err := cmp.Or(names.err, settings.Validate(), mayChoose(at.Authority, names.present, &settings)); err != nil {
+	if err := cmp.Or(names.err, settings.Validate()); err != nil {
 		return nil, err
 	}
 	return &choice{view, o, &command.PutAccess{
 		ExpectVersion: names.present.Version, Settings: settings,
 		Convert: ledger.Each(convert, func(id string) directory.ResourceID { return directory.ResourceID(id) }),
 	}}, nil
-}
-
-// mayChoose refuses an administrator who would change what makes owners, or what everybody is: in either mode, and by another mode.
-func mayChoose(caller api.Authority, present, next *directory.AccessSettings) error {
-	if caller.May(api.Owner) || present.OwnerByGroup == next.OwnerByGroup && alike(&present.Auto, &next.Auto) &&
-		alike(&present.Manual, &next.Manual) && alike(counting(present), counting(next)) {
-		return nil
-	}
-	return directory.Errorf(directory.KindForbidden, "", "only an owner may say what makes owners, and what everybody is")
-}
-
-// alike reports whether two sets of rules make the same people owners, and everybody the same.
-func alike(a, b *directory.AccessRules) bool {
-	owners := func(r *directory.AccessRules) (groups []directory.ResourceID) {
-		for _, mapping := range r.Roles {
-			if mapping.Role == directory.RoleOwner {
-				groups = append(groups, mapping.Group)
-			}
-		}
-		return groups
-	}
-	return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) && slices.Equal(owners(a), owners(b))
-}
-
-// counting returns the rules that count now: while groups wait, the default role alone.
-func counting(s *directory.AccessSettings) *directory.AccessRules {
-	if s.Waiting {
-		return &directory.AccessRules{DefaultRole: s.InForce().DefaultRole}
-	}
-	return s.InForce()
 }
 
 // naming finds what people call groups and teams. The first that it does not find is its error.

@@ -67,9 +67,6 @@ func (s *Service) TakeOver(ctx context.Context, at api.At, in api.TakeOver) (sho
 		if err != nil {
 			return err
 		}
-		if err := mayChoose(at.Authority, present, next); err != nil {
-			return err
-		}
 		if next.Same(present) {
 			shown = showAccess(o, present)
 			return nil

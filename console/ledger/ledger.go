@@ -15,7 +15,11 @@ import (
 type Ledger struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
+	Try      Try // needed for previews, and for callers who may not change owners
 }
+
+// Try applies a command to a throw-away copy of a view (fsm.DryRun).
+type Try = func(*state.View, command.Command) (command.Result, *state.View)
 
 // maxTries limits the retries of a change that conflicts with a concurrent one.
 const maxTries = 5
@@ -71,24 +75,55 @@ func (l Ledger) Left(ctx context.Context, name string) (*directory.Move, bool) {
 	return view.Left(name)
 }
 
+// commandOf returns a caller's command. Every operation passes through here, so none has to check whether it touches an owner.
+func commandOf(at api.At, p command.Payload) command.Command {
+	return command.Command{Organization: directory.OrganizationID(at.Organization), Actor: at.Actor, ProtectOwners: !at.MayChangeOwners(), Payload: p}
+}
+
 // Propose puts a change through the log; a refusal of the ledger is an error.
 func (l Ledger) Propose(ctx context.Context, at api.At, p command.Payload) (command.Result, error) {
-	return l.Put(ctx, command.Command{Organization: directory.OrganizationID(at.Organization), Actor: at.Actor, Payload: p})
+	return l.Put(ctx, commandOf(at, p))
 }
 
 // ProposeNoted is Propose for a change that also appears in the organization's sync log.
 func (l Ledger) ProposeNoted(ctx context.Context, at api.At, method directory.SyncMethod, p command.Payload) (command.Result, error) {
-	note := &directory.SyncNote{Method: method, Request: telemetry.RequestID(ctx)}
-	return l.Put(ctx, command.Command{Organization: directory.OrganizationID(at.Organization), Actor: at.Actor, Note: note, Payload: p})
+	c := commandOf(at, p)
+	c.Note = &directory.SyncNote{Method: method, Request: telemetry.RequestID(ctx)}
+	return l.Put(ctx, c)
+}
+
+// Preview returns the view that Propose would lead to, or the refusal that it would get. It changes nothing.
+func (l Ledger) Preview(view *state.View, at api.At, p command.Payload) (*state.View, error) {
+	result, after := l.Try(view, commandOf(at, p))
+	return after, result.Err()
 }
 
 // Put is Propose for a whole command.
 func (l Ledger) Put(ctx context.Context, c command.Command) (command.Result, error) {
+	if c.ProtectOwners {
+		if err := l.protectOwnersBelowLevelTen(ctx, &c); err != nil {
+			return command.Result{}, err
+		}
+	}
 	result, err := l.Proposer.Propose(ctx, c)
 	if err != nil {
 		return command.Result{}, err
 	}
 	return result, result.Err()
+}
+
+// protectOwnersBelowLevelTen runs the ledger's check on a copy while the log cannot carry the request for it, and then drops the request.
+func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
+	view, err := l.Viewer.View(ctx, state.Local())
+	if err == nil && view.Level() >= command.TenthLevel {
+		return nil
+	}
+	if view, err = l.Viewer.View(ctx, state.Confirmed()); err != nil || view.Level() >= command.TenthLevel {
+		return err
+	}
+	result, _ := l.Try(view, *c)
+	c.ProtectOwners = false
+	return result.Err()
 }
 
 // UntilFresh retries change on a fresh view while it fails because its view was stale.

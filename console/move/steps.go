@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"strings"
 
 	"domicile/console/ledger"
 	"domicile/fsm/command"
@@ -74,8 +75,18 @@ func (s *Service) request(ctx context.Context, at api.At, in api.Destination) (a
 }
 
 func (s *Service) consent(ctx context.Context, at api.At, in api.MoveConsent) (api.MoveStatus, error) {
-	if at.Authority == api.Operator {
-		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "", "only an owner of the organization can consent, not the operator")
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.MoveStatus{}, err
+	}
+	// The operator can create keys that act as owners, so what counts is who is behind the key.
+	origin := at.Actor
+	if key, ok := view.KeyOfActor(directory.OrganizationID(at.Organization), at.Actor); ok {
+		origin = view.CreatorsOf(key)[0]
+	}
+	if at.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
+		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
+			"only an owner of the organization can consent, or a key that an owner created; not the operator, or a key that the operator created")
 	}
 	return s.step(ctx, at, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {

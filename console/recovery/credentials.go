@@ -25,7 +25,7 @@ func (p *planner) restoreCredentials() {
 	}
 	for old := range p.then.region.KeysOf(id) {
 		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyOfProgram && !old.Expired(at) {
-			p.take(newStep(returns, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: old.KeyFields}).onlyIfChosen(why))
+			p.take(newStep(returns, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyToRestore(old, p.now.region.Level())}).onlyIfChosen(why))
 		}
 	}
 }

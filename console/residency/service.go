@@ -57,7 +57,7 @@ func (s *Service) report(ctx context.Context, _ api.At, _ api.None) (api.Residen
 	for key := range view.KeysOf("") {
 		if !key.Expired(view.At()) {
 			r.Administrators = append(r.Administrators, api.RegionAdmin{
-				ID: string(key.ID), Name: key.Name, Rights: key.Rights, LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
+				ID: string(key.ID), Name: key.Name, Rights: key.EffectiveRights(), LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
 				Organizations: ledger.Each(key.Organizations, func(id directory.OrganizationID) string { return string(id) }),
 			})
 		}

@@ -1,5 +1,7 @@
 package directory
 
+import "slices"
+
 // KeyKind says who has a key. Numbers are append-only.
 type KeyKind uint8
 
@@ -22,6 +24,12 @@ const (
 	maxKeyRight         = 64
 	maxKeyOrganizations = 100
 	maxReturnURL        = 2048
+)
+
+// Prefixes of the actors that are keys and people. The id follows.
+const (
+	ActorKeyPrefix  = "key:"
+	ActorUserPrefix = "user:"
 )
 
 // Key opens the API, or the console in a browser, for callers that are not users of the directory. The ledger has a hash, never the key.
@@ -47,6 +55,19 @@ type KeyFields struct {
 	ReturnURL     string           // of a set-up link: where it leads in the end; "": nowhere
 	Expires       Time
 	Attributes    []string // of people, which it gets
+
+	// Creators are the actors that the key descends from: first a person or the operator, last its own creator. It is empty below level 10.
+	Creators []string
+	// SeparateOwners is false for keys that were created below level 10. Their right people:write includes owners:write.
+	SeparateOwners bool
+}
+
+// EffectiveRights returns the key's rights, including those that it has because of its age.
+func (k *Key) EffectiveRights() []string {
+	if k.SeparateOwners || !slices.Contains(k.Rights, "people:write") || slices.Contains(k.Rights, "owners:write") {
+		return k.Rights
+	}
+	return append(slices.Clip(k.Rights), "owners:write")
 }
 
 // Expired reports whether the key is past its life at now.

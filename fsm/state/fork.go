@@ -20,3 +20,10 @@ func (v *View) Draft(of *Organization) (*State, *Organization) {
 	o.changes = nil
 	return s, o
 }
+
+// RollBack discards everything that was written since the view was published. The view must be the state's latest.
+func (s *State) RollBack(to *View) {
+	results := s.results
+	*s = *to.Fork()
+	s.results = results
+}

@@ -2,10 +2,13 @@ package state
 
 import (
 	"iter"
+	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
+	"domicile/fsm/wire"
 )
 
 // Keys of the region itself come first.
@@ -32,4 +35,44 @@ func (t *tables) Key(organization directory.OrganizationID, id directory.KeyID) 
 func (t *tables) KeysOf(organization directory.OrganizationID) iter.Seq[*directory.Key] {
 	return tree.While(Keys.from(t, &directory.Key{Organization: organization}),
 		func(k *directory.Key) bool { return k.Organization == organization })
+}
+
+// AllKeys iterates over the keys of the region and of all organizations.
+func (t *tables) AllKeys() iter.Seq[*directory.Key] { return Keys.all(t) }
+
+// KeyOfActor finds the key that an actor is: one of the organization, or of the region.
+func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string) (*directory.Key, bool) {
+	id, ok := strings.CutPrefix(actor, directory.ActorKeyPrefix)
+	if !ok {
+		return nil, false
+	}
+	if key, ok := t.Key(organization, directory.KeyID(id)); ok {
+		return key, true
+	}
+	return t.Key("", directory.KeyID(id))
+}
+
+// CreatorsOf returns the actors that a key descends from, as in directory.KeyFields.Creators; the list is never empty. A key from below
+// level 10 knows only its own creator, so its list starts at the first key that no longer exists.
+func (t *tables) CreatorsOf(key *directory.Key) []string {
+	var later []string
+	for len(key.Creators) == 0 {
+		creator, exists := t.KeyOfActor(key.Organization, key.Actor)
+		cycle := slices.Contains(later, key.Actor)
+		if later = slices.Insert(later, 0, key.Actor); !exists || cycle {
+			return later
+		}
+		key = creator
+	}
+	return slices.Concat(key.Creators, later)
+}
+
+// KeyToRestore returns the fields with which a key of this view is created again in a ledger of the given level. They name its creators,
+// so that whoever restores it does not take their place.
+func (t *tables) KeyToRestore(key *directory.Key, level uint64) directory.KeyFields {
+	fields := key.KeyFields
+	if level >= wire.TenthLevel {
+		fields.Creators = t.CreatorsOf(key)
+	}
+	return fields
 }

@@ -73,6 +73,9 @@ func (v *Visit) auditRow(row *api.AuditRow) auditRow {
 		shown.About = []phrase{subject, {Name: row.Detail}}
 	}
 	for _, change := range row.Changes {
+		if _, id, _ := strings.Cut(change.New, ":"); change.Field == "key_created_by" {
+			change.New = cmp.Or(known[id].Name, id)
+		}
 		named := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
 		if !slices.ContainsFunc(shown.About, named) { // the name of what was made or deleted
 			shown.About = append(shown.About, v.changed(change))

@@ -7,7 +7,9 @@ import (
 var keyPages = []Page{
 	{Path: "/keys", Title: "API keys", File: "keys", Group: "Settings", For: api.Do.ListOrganizationKeys, Show: organizationKeys, Acts: map[string]Act{
 		"create":      createOrganizationKey,
-		"revoke":      sure(lostKey, press(api.Do.RevokeOrganizationKey, Done{Text: "The key was revoked."}, "id")),
+		"revoke":      askToRevoke(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
+		"revoke-only": revokeKey(api.Do.RevokeOrganizationKey, false),
+		"revoke-all":  revokeKey(api.Do.RevokeOrganizationKey, true),
 		"link":        createSetupLink,
 		"revoke-link": press(api.Do.RevokeSetupLink, Done{Text: "The link was revoked."}, "id"),
 	}},
@@ -15,12 +17,46 @@ var keyPages = []Page{
 
 var regionKeyPages = []Page{
 	{Path: "/keys", Title: "API keys", File: "keys", For: api.Do.ListKeys, Show: regionKeys, Acts: map[string]Act{
-		"create": createRegionKey,
-		"revoke": sure(lostKey, press(api.Do.RevokeKey, Done{Text: "The key was revoked."}, "id")),
+		"create":      createRegionKey,
+		"revoke":      askToRevoke(api.Do.ListKeyDescendants, api.Do.RevokeKey),
+		"revoke-only": revokeKey(api.Do.RevokeKey, false),
+		"revoke-all":  revokeKey(api.Do.RevokeKey, true),
 	}},
 }
 
 var lostKey = question{Title: "Revoke the key?", Text: "Programs that use it lose access at once.", Button: "Revoke"}
+
+// keyToRevoke is what revoke-key shows.
+type keyToRevoke struct {
+	api.KeyDescendants
+	ID string
+}
+
+// askToRevoke revokes a key after a confirmation. If the key has created others, it lists them and asks whether to revoke them too.
+func askToRevoke(list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None]) Act {
+	return func(v *Visit) (Done, error) {
+		id := v.Form.Get("id")
+		created, err := ask(v, list, api.None{}, id)
+		switch {
+		case err != nil:
+			return Done{}, err
+		case len(created.Descendants) > 0:
+			return Done{File: "revoke-key", Once: keyToRevoke{created, id}}, nil
+		}
+		return sure(lostKey, revokeKey(revoke, false))(v)
+	}
+}
+
+func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Act {
+	done := Done{Text: "The key was revoked."}
+	if cascade {
+		done = Done{Text: "The key was revoked, with the keys and links that it created."}
+	}
+	return func(v *Visit) (Done, error) {
+		_, err := ask(v, revoke, api.KeyRevocation{Cascade: cascade}, v.Form.Get("id"))
+		return done, err
+	}
+}
 
 // subject is something that a key may read or change.
 type subject struct{ ID, Title string }
@@ -28,11 +64,12 @@ type subject struct{ ID, Title string }
 // subjects are those of an organization's keys, and after them those of the region's only.
 var subjects = []subject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"}, {"directory-sync", "Directory sync"},
-	{"people", "People"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"}, {"logs", "Logs"}, {"keys", "API keys"},
-	{"events", "Events and webhooks"}, {"applications", "Applications"}, {"region", "Region"},
+	{"people", "People"}, {"owners", "Owners"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"}, {"logs", "Logs"}, {"keys", "API keys"},
+	{"events", "Events and webhooks"}, {"applications", "Applications"}, {"backups", "Backups"}, {"nodes", "Nodes"},
+	{"region", "Region, including backups, nodes, imports and restores"},
 }
 
-const subjectsOfOrganization = 10
+const subjectsOfOrganization = 11
 
 // keyList is what keys shows.
 type keyList struct {

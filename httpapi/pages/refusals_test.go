@@ -32,7 +32,7 @@ func TestRefusals_areTranslated(t *testing.T) {
 		}
 		return true
 	}, "*.go", "../../console/access/*.go", "../../console/*.go", "../../console/ledger/*.go", "../../fsm/directory/*.go", "../../console/webhook/*.go",
-		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go", "../../fsm/role.go", "../../fsm/root.go",
+		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go", "../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")
 	if found < 200 {
 		t.Errorf("%d refusals found", found)
@@ -127,6 +127,7 @@ var notOfForms = []string{
 	"this is no key of the region, or it was revoked, or its time is over",
 	"this key has not the right %s",
 	"this key is limited to some organizations, and this is about the region",
+	"this would create or change an owner: the key needs the right owners:write",
 	"to must name a node",
 	"users cannot be converted to source %d",
 }

@@ -58,13 +58,29 @@ func (c *Caller) ActsIn(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// Has reports whether the caller has a right. The right to write includes all others of its subject, the right to set up includes reading,
-// and the right to change people includes ending their sessions.
+// includedIn lists for a right those of other subjects that include it.
+var includedIn = map[string][]string{
+	"sessions:write": {"people:write"},
+	"owners:write":   {"teams:write", "region:write"},
+	"backups:read":   {"region:read", "region:write"},
+	"backups:write":  {"region:write"},
+	"nodes:read":     {"region:read", "region:write"},
+	"nodes:write":    {"region:write"},
+}
+
+// Has reports whether the caller has a right. The right to write includes all others of its subject, and the right to set up includes
+// reading. Some rights include those of another subject, see includedIn.
 func (c *Caller) Has(right string) bool {
+	has := func(right string) bool { return slices.Contains(c.Rights, right) }
 	subject, does, _ := strings.Cut(right, ":")
-	return len(c.Rights) == 0 || slices.Contains(c.Rights, right) || slices.Contains(c.Rights, subject+":write") ||
-		does == "read" && slices.Contains(c.Rights, subject+":set-up") ||
-		subject == "sessions" && slices.Contains(c.Rights, "people:write")
+	return len(c.Rights) == 0 || has(right) || has(subject+":write") || does == "read" && has(subject+":set-up") ||
+		slices.ContainsFunc(includedIn[right], has)
+}
+
+// MayChangeOwners reports whether the caller may create, change and remove owners. A caller without an authority is the region itself, or
+// a person who changes their own record.
+func (c *Caller) MayChangeOwners() bool {
+	return c.Authority == 0 || c.May(Need{Owner, "owners:write"})
 }
 
 // At is the caller of an operation, and its subject: what an operation needs besides what is sent.

@@ -4,23 +4,25 @@ import "time"
 
 // KeyOperations are those about keys and links.
 type KeyOperations struct {
-	CreateKey             Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Make a key that acts as the operator, as far as its rights go" is:"made refuses=403"`
-	ListKeys              Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's keys, and the browsers in which the operator opened the console"`
-	RevokeKey             Operation[None, None]                     `call:"DELETE /keys/:key" may:"operator keys:write" doc:"Revoke a key of the region, or sign a browser out, at once"`
-	CreateOrganizationKey Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Make a key that acts as an owner of the organization, as far as its rights go" is:"made"`
-	ListOrganizationKeys  Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's keys"`
-	RevokeOrganizationKey Operation[None, None]                     `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke a key of an organization at once"`
-	CreateSetupLink       Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Make a link for an administrator without an account" is:"made" more:"Whoever opens it may set up the steps that it names in this organization, and nothing else: for sign-in create, edit, check and submit connection requests; for domains claim and check them; for directory-sync ask for SCIM and make tokens. Break-glass addresses, and what groups lead to, stay with the organization's owners."`
-	ListSetupLinks        Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
-	RevokeSetupLink       Operation[None, None]                     `call:"DELETE /organizations/:id/setup-links/:link" may:"owner keys:write" doc:"Revoke a setup link, and sign out whoever opened it, at once"`
-	CreateConsoleLink     Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Make a link that opens the console in the operator's browser" is:"status=201 refuses=403" more:"It works once, within ten minutes. The browser acts as the operator for 12 hours, or until it is revoked as a key."`
+	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Make a key that acts as the operator, as far as its rights go" is:"made refuses=403"`
+	ListKeys                       Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's keys, and the browsers in which the operator opened the console"`
+	RevokeKey                      Operation[KeyRevocation, None]            `call:"DELETE /keys/:key" may:"operator keys:write" doc:"Revoke a key of the region, or sign a browser out, at once"`
+	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the keys and setup links that a key of the region created" more:"Also those that they created in turn. The key itself may be revoked already."`
+	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Make a key that acts as an owner of the organization, as far as its rights go" is:"made"`
+	ListOrganizationKeys           Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's keys"`
+	RevokeOrganizationKey          Operation[KeyRevocation, None]            `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke a key of an organization at once"`
+	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the keys and setup links that a key of an organization created" more:"Also those that they created in turn. The key itself may be revoked already."`
+	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Make a link for an administrator without an account" is:"made" more:"Whoever opens it may set up the steps that it names in this organization, and nothing else: for sign-in create, edit, check and submit connection requests; for domains claim and check them; for directory-sync ask for SCIM and make tokens. Break-glass addresses, and what groups lead to, stay with the organization's owners."`
+	ListSetupLinks                 Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
+	RevokeSetupLink                Operation[None, None]                     `call:"DELETE /organizations/:id/setup-links/:link" may:"owner keys:write" doc:"Revoke a setup link, and sign out whoever opened it, at once"`
+	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Make a link that opens the console in the operator's browser" is:"status=201 refuses=403" more:"It works once, within ten minutes. The browser acts as the operator for 12 hours, or until it is revoked as a key."`
 }
 
 // NewKey makes a key for a program.
 type NewKey struct {
 	Name       string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"which program has it"`
-	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want."`
-	Expires    *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the key, such as 90d (a year when not given)" doc:"When the key ends, within five years; a year from now when not given. What a key makes does not outlive it."`
+	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"what it may read or change, such as people:read or teams:write" doc:"What the key may do: a subject and read or write; who may write may read. The operations say which right they want. owners:write lets people:write also create, change and remove owners. region includes backups and nodes; region:write can also import and restore any organization, owners and credentials included."`
+	Expires    *time.Time `json:"expires_at" flag:"expires-in" usage:"life of the key, such as 90d (a year when not given)" doc:"When the key ends, within five years; a year from now when not given. Keys and links that a key creates expire with it at the latest."`
 	Attributes []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"attribute of people that it gets, such as department" doc:"Attributes of people that it gets, unless an organization withholds them."`
 }
 
@@ -56,6 +58,26 @@ type CreatedKey struct {
 // Keys is a list of them.
 type Keys struct {
 	Keys []Key `json:"keys"`
+}
+
+// KeyRevocation says how a key is revoked.
+type KeyRevocation struct {
+	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links that it created" doc:"Also revoke the keys and setup links that the key created, and those that they created. The key itself may be revoked already."`
+}
+
+// KeyDescendant is a key or setup link that a key created, directly or through other keys.
+type KeyDescendant struct {
+	ID           string    `json:"id"`
+	Kind         string    `json:"kind" is:"enum=program|setup_link"`
+	Name         string    `json:"name" is:"length=200"`
+	Organization string    `json:"organization,omitempty" doc:"The slug of the organization that it belongs to. Missing for a key of the region."`
+	Creator      string    `json:"created_by" doc:"The key that created it, as the audit log calls it."`
+	Expires      time.Time `json:"expires_at"`
+}
+
+// KeyDescendants lists them, each after its creator.
+type KeyDescendants struct {
+	Descendants []KeyDescendant `json:"descendants"`
 }
 
 // ConsoleLink opens the console once.

@@ -9,7 +9,7 @@ import (
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
-	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner or a key of the organization can, not the operator."`
+	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner can, or a key that an owner created. The operator cannot, and neither can keys that the operator created."`
 	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Possible unless the organization is frozen."`
 	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Stop the writes of an organization, so that the next archive is final" is:"refuses=409"`
 	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Let a frozen organization take writes again" is:"refuses=409" more:"Make sure first that it has not arrived in the other cluster, and that nobody will import its final archive."`

@@ -99,6 +99,7 @@ var labels = map[string]string{
 	"sign_in.session_lifetime":  "Session lifetime in seconds",
 	"sign_in.session_idle":      "Idle timeout in seconds",
 	"sign_in.require_sso":       "Single sign-on required",
+	"key_created_by":            "Key created by",
 	"rights":                    "Rights",
 	"organizations":             "Limited to organizations",
 	"return_url":                "Return URL",

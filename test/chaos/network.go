@@ -3,7 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net"
+	"net/http/httptest"
+	"net/http/httputil"
 	"net/netip"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -112,6 +116,22 @@ func (n *network) addService(name string) (string, error) {
 	address := netip.AddrFrom4([4]byte{10, 0, 0, n.services})
 	n.names.SetAddresses(name, []netip.Addr{address})
 	return address.String(), ip("addr add " + address.String() + "/32 dev lo")
+}
+
+// expose serves a loopback address to the nodes over https, until the run ends. They trust the certificate, see newReceiver.
+func (n *network) expose(target string) (string, error) {
+	host := fmt.Sprintf("idp-%d.example.com", n.services)
+	address, err := n.addService(host)
+	if err != nil {
+		return "", err
+	}
+	server := httptest.NewUnstartedServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: target}))
+	_ = server.Listener.Close()
+	if server.Listener, err = net.Listen("tcp", net.JoinHostPort(address, "443")); err != nil {
+		return "", err
+	}
+	server.StartTLS()
+	return "https://" + host, nil
 }
 
 // launcher is the command line that runs a process in a node's namespace, under the process id of the launcher.

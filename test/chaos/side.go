@@ -45,10 +45,12 @@ func openSide(ctx context.Context, n *network, s settings, id, name string) (*si
 	}
 	o := region.Options{
 		Binary: s.binary, Dir: filepath.Join(s.dir, name), ID: id, Size: 3,
+		Expose:   n.expose,
 		Launcher: func(node int) []string { return launcher(hostName(name, node)) },
 		Configure: func(_ int, c *config.Config) {
 			c.DataDir = filepath.Join(filepath.Dir(c.DataDir), diskDir, "data")
 			c.Applications.AllowPrivate = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
+			c.IdP.AllowPrivate = c.Applications.AllowPrivate
 			c.Backup.To = backups
 			c.Peer.Advertise = n.byName(c.Peer.Advertise)
 			for i, seed := range c.Peer.Seeds {

@@ -38,10 +38,10 @@ func TestMove_betweenClusters(t *testing.T) {
 			t.Fatalf("the webhook got no %s", want)
 		}
 	}
-	if err := operate(t, one, one.Nodes[0], "webhook", "create", "--of", "acme", "--name", "App", "--to", receiver.URL, "--type", "user."); err != nil {
+	if err := one.AgreeOnMove(t.Context(), w.org, two); err != nil {
 		t.Fatal(err)
 	}
-	if err := one.AgreeOnMove(t.Context(), w.org, two); err != nil {
+	if err := operate(t, one, one.Nodes[0], "webhook", "create", "--of", "acme", "--name", "App", "--to", receiver.URL, "--type", "user."); err != nil {
 		t.Fatal(err)
 	}
 	if err := one.MoveOrganization(t.Context(), w.org, two, 0); err != nil {

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// AgreeOnMove requests the move of an organization, and consents to it with a key of the organization.
+// AgreeOnMove requests the move of an organization, and consents to it with a key that an owner creates.
 func (r *Region) AgreeOnMove(ctx context.Context, o Organization, to *Region) error {
 	var destination api.Destination
 	if err := to.At(to.Nodes[0]).Do(ctx, http.MethodGet, "/destination", nil, &destination); err != nil {
@@ -17,11 +17,11 @@ func (r *Region) AgreeOnMove(ctx context.Context, o Organization, to *Region) er
 	if err := at.Do(ctx, http.MethodPut, path+"/move", destination, nil); err != nil {
 		return err
 	}
-	var key api.CreatedKey
-	if err := at.Do(ctx, http.MethodPost, path+"/keys", map[string]any{"name": "Owner", "rights": []string{"organizations:write"}}, &key); err != nil {
+	key, err := r.ownersKey(ctx, o, "organizations:write")
+	if err != nil {
 		return err
 	}
-	at.Token = string(key.Secret)
+	at.Token = key
 	return at.Do(ctx, http.MethodPost, path+"/move/consent", api.MoveConsent{Region: to.ID}, nil)
 }
 

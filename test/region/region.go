@@ -42,6 +42,8 @@ type Options struct {
 	Relays bool
 	// Launcher is the command line before the binary's own, that runs it where node n shall run. nil: none.
 	Launcher func(n int) []string
+	// Expose makes an identity provider on a loopback address reachable for nodes that have Hosts, and returns its https URL.
+	Expose func(address string) (string, error)
 }
 
 // Region is a region of node processes.

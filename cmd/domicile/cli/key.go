@@ -14,12 +14,49 @@ func newKeyCommand() *cobra.Command {
 		target: t, columns: "NAME name, ENDS WITH hint, RIGHTS rights, LIMITED TO organizations, MADE BY created_by, MAKER LEFT creator_left, " +
 			"LAST USED last_used_at, EXPIRES expires_at, ID id", none: "No keys.", first: "key",
 	}
+	descendants := noun[api.KeyDescendant]{
+		target: t, columns: "NAME name, KIND kind, ORGANIZATION organization, MADE BY created_by, EXPIRES expires_at, ID id",
+		none: "It created no keys or setup links that are still valid.",
+	}
 	cmd := group("key", "Keys of the API for programs: each may do what its rights say", t,
 		show(n, "create", do.CreateKey, "Make a key and show it, this once", "domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
 		list(n, "list", do.ListKeys, "List keys, and the browsers in which the console was opened"),
-		say(t, "revoke", do.RevokeKey, "Revoke an API key, or sign out a browser", "Key %s is revoked."))
+		list(descendants, "descendants", do.ListKeyDescendants, "List the keys and setup links that a key created, directly or through other keys"),
+		newKeyRevokeCommand(descendants))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose key it is: it acts as an owner there (the region's when not given)")
 	return cmd
+}
+
+func newKeyRevokeCommand(n noun[api.KeyDescendant]) *cobra.Command {
+	o := api.Do.RevokeKey.Row
+	return commandFor("revoke", o, "Revoke an API key, or sign out a browser", func(cmd *cobra.Command, args []string, in any) error {
+		// The key is revoked even without the list: a node of an earlier release does not have it.
+		created, listErr := call(n.target, cmd, api.Do.ListKeyDescendants, args, nil)
+		if err := n.send(cmd, o, args, in, nil); err != nil {
+			return err
+		}
+		if listErr != nil {
+			cmd.PrintErrf("Could not list what the key created: %s\n", visible(listErr.Error()))
+		}
+		out, message := cmd.OutOrStdout(), "Key "+args[0]+" is revoked."
+		switch cascade := cmd.Flag("cascade").Value.String() == "true"; {
+		case len(created.Descendants) == 0:
+			return n.Done(out, "%s", message)
+		case cascade:
+			message += " So are the keys and setup links that it created."
+		default:
+			message += " The keys and setup links that it created still work; to revoke them, repeat the command with --cascade."
+		}
+		if !n.IsJSON() {
+			if err := n.Done(out, "%s", message); err != nil {
+				return err
+			}
+		}
+		return n.target.print(out, struct {
+			Message string `json:"message"`
+			api.KeyDescendants
+		}{message, created}, listed(created.Descendants, n.columns, nil, n.none))
+	})
 }
 
 func newSetupLinkCommand() *cobra.Command {

@@ -33,6 +33,31 @@ func TestKey(t *testing.T) {
 	s.fails(2, "right", "key", "create", "--name", "x")
 }
 
+func TestKey_revokeShowsWhatItCreated(t *testing.T) {
+	s := newShell(t)
+	var first api.CreatedKey
+	s.json(&first, "key", "create", "--name", "First", "--right", "keys:write")
+	program := *s
+	program.file = writeFile(t, "key", string(first.Secret))
+	program.run("key", "create", "--name", "Second", "--right", "keys:read")
+	if out := s.run("key", "descendants", first.ID); !strings.Contains(out, "Second") {
+		t.Errorf("descendants:\n%s", out)
+	}
+	if out := s.run("key", "revoke", first.ID, "--yes"); !strings.Contains(out, "Second") || !strings.Contains(out, "--cascade") {
+		t.Errorf("revoke:\n%s", out)
+	}
+	var revoked struct {
+		Message string
+		api.KeyDescendants
+	}
+	if s.json(&revoked, "key", "revoke", first.ID, "--cascade", "--yes"); revoked.Message == "" || len(revoked.Descendants) != 1 {
+		t.Errorf("revoke --cascade: %+v", revoked)
+	}
+	if out := s.run("key", "list"); !strings.Contains(out, "No keys.") {
+		t.Errorf("keys:\n%s", out)
+	}
+}
+
 func TestSetupLink(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")

@@ -22,7 +22,7 @@ func newMoveCommand() *cobra.Command {
 		show(n, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
 		newMoveDestinationCommand(t),
 		moveStepWith(n, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
-		show(n, "consent", do.ConsentToMove, "Consent to a move, with a key of the organization"),
+		show(n, "consent", do.ConsentToMove, "Consent to a move, with a key that an owner created"),
 		say(t, "cancel", do.CancelMove, "", "No move of %s is under way now."),
 		show(n, "freeze", do.FreezeMove, ""),
 		show(n, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),

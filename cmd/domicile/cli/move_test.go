@@ -11,14 +11,17 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"domicile/cmd/domicile/node/services"
 	"domicile/console/backup"
 	"domicile/console/consoletest"
 	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/seal"
 )
 
 // newOtherCluster is a shell of a second cluster, in the first or second region, with the role that newCustomer uses.
@@ -40,12 +43,17 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 
 // consent has an owner's program consent to a move of acme, and returns the organization's id.
 func (s *shell) consent(region string) string {
-	var key api.CreatedKey
 	var acme api.Organization
-	s.json(&key, "key", "create", "--of", "acme", "--name", "Owner", "--right", "organizations:write")
 	s.json(&acme, "org", "get", "acme")
+	secret, hash := seal.MintToken("dom_us_key_")
+	create := &command.CreateKey{ID: directory.KeyID(seal.NewID()), Hash: hash, KeyFields: directory.KeyFields{
+		Name: "Owner", Rights: []string{"organizations:write"}, Expires: directory.Time(s.ledger.Now().Add(time.Hour).UnixMicro()),
+	}}
+	if _, err := s.ledger.Propose(s.t.Context(), command.Command{Organization: directory.OrganizationID(acme.ID), Actor: "user:owner", Payload: create}); err != nil {
+		s.t.Fatal(err)
+	}
 	owner := *s
-	owner.file = writeFile(s.t, "key", string(key.Secret))
+	owner.file = writeFile(s.t, "key", secret.Reveal())
 	owner.run("move", "consent", acme.ID, "--to", region)
 	return acme.ID
 }

@@ -1,0 +1,34 @@
+package recovery
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+func TestRecover_keyKeepsItsRightsAndItsCreator(t *testing.T) {
+	w := newWorld(t)
+	for i, id := range []directory.KeyID{"existing", "new"} {
+		fields := directory.KeyFields{
+			Name: string(id), Rights: []string{"people:write"}, Expires: directory.Time(time.Now().Add(time.Hour).UnixMicro()), SeparateOwners: id == "new",
+		}
+		create := command.Command{Organization: acme, Actor: "user:cat", Payload: &command.CreateKey{ID: id, Hash: directory.Hash{byte(10 + i)}, KeyFields: fields}}
+		if _, err := w.Ledger.Propose(t.Context(), create); err != nil {
+			t.Fatal(err)
+		}
+	}
+	name := w.backup()
+	w.Must(acme, &command.DeleteKey{ID: "existing"})
+	w.Must(acme, &command.DeleteKey{ID: "new"})
+	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"existing", "new"}})
+	for id, changesOwners := range map[directory.KeyID]bool{"existing": true, "new": false} {
+		key, ok := w.view().Key(acme, id)
+		if !ok || slices.Contains(key.EffectiveRights(), "owners:write") != changesOwners || w.view().CreatorsOf(key)[0] != "user:cat" {
+			t.Errorf("key %s came back as %+v", id, key)
+		}
+	}
+}

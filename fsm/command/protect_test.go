@@ -1,0 +1,23 @@
+package command_test
+
+import (
+	"reflect"
+	"testing"
+
+	"domicile/fsm/command"
+)
+
+func TestCommand_protectOwnersNeedsLevelTen(t *testing.T) {
+	for _, p := range samples() {
+		c := sample(p)
+		c.ProtectOwners = true
+		encoded, level := c.EncodeWithLevel()
+		decoded, err := command.Decode(string(encoded))
+		if level != command.TenthLevel || err != nil || !reflect.DeepEqual(decoded, c) {
+			t.Errorf("%s needs level %d and decodes as %+v, %v", sampleName(p), level, decoded, err)
+		}
+		if sampleName(p) == "create_user" {
+			golden(t, "create_user_protecting_owners", encoded)
+		}
+	}
+}

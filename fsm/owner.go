@@ -1,0 +1,146 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// This file decides whether a command touches an owner. It looks at what the command changed and not at its kind, so the answer is the
+// same for every operation, also for future ones.
+
+// protectingOwners wraps a rule so that its changes are rolled back if they touch an owner. The check and the write are one step of the
+// ledger, so no promotion can come between them.
+func protectingOwners(apply applyFunc) applyFunc {
+	return func(tx *applying, p command.Payload) (command.Result, *directory.Error) {
+		checkpoint := tx.state.Publish()
+		result, refusal := apply(tx, p)
+		before, existed := checkpoint.Organization(tx.organizationID)
+		after, exists := tx.state.Organization(tx.organizationID)
+		if refusal != nil || !existed || !exists || before == after {
+			return result, refusal
+		}
+		if refusal = tx.touchesOwner(before, after); refusal == nil {
+			return result, nil
+		}
+		tx.state.RollBack(checkpoint)
+		tx.cause, tx.lost = directory.Taking{}, nil
+		if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
+			refusal = directory.Errorf(directory.KindForbidden, refusal.Field, "this would create or change an owner: the key needs the right owners:write")
+		}
+		return command.Result{}, refusal
+	}
+}
+
+// touchesOwner returns a refusal if the command has changed an owner, or what makes people owners.
+func (tx *applying) touchesOwner(before, after *state.Organization) *directory.Error {
+	if !sameOwnerRules(before.Rules().Settings(), after.Rules().Settings()) || ownerGroupDeleted(before, after) {
+		return directory.Errorf(directory.KindForbidden, "", "only an owner may say what makes owners, and what everybody is")
+	}
+	if user := tx.signInOf; user != nil && (user.Source == directory.SourceRoot || before.Standing(user.ID, tx.now).Owner) {
+		return ownerRefusal(user.ID)
+	}
+	for _, id := range touchedUsers(before, after) {
+		was, is := before.Standing(id, tx.now), after.Standing(id, tx.now)
+		switch {
+		case !was.Owner && !is.Owner:
+		case was.Owner != is.Owner && is.User != nil:
+			return directory.Errorf(directory.KindForbidden, "role", "only an owner may say who is an owner")
+		case was != is || !slices.Equal(rolesGiven(before, was.User), rolesGiven(after, is.User)):
+			return ownerRefusal(id)
+		}
+	}
+	return nil
+}
+
+func ownerRefusal(id directory.ResourceID) *directory.Error {
+	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner: only an owner may do this", id)
+}
+
+// touchedUsers lists the users whose record or access the command may have changed. The event feed has noted them, so the cost follows the
+// size of the change.
+func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID) {
+	changes := after.Changes()
+	if changes == nil { // A ledger below level 5 has no feed.
+		for _, o := range []*state.Organization{before, after} {
+			for user := range o.AllUsers() {
+				ids = append(ids, user.ID)
+			}
+			for deleted := range o.DeletedUsers() {
+				ids = append(ids, deleted.User.ID)
+			}
+		}
+		return ids
+	}
+	for _, number := range slices.Sorted(maps.Keys(changes.People)) {
+		now, _ := after.UserByNumber(number)
+		if user := cmp.Or(now, changes.People[number].User); user != nil {
+			ids = append(ids, user.ID)
+		}
+	}
+	for _, user := range changes.Erased {
+		ids = append(ids, user.ID)
+	}
+	return ids
+}
+
+// rolesGiven returns a user's manual roles in the organization. Teams are left out: administrators manage them for owners too.
+func rolesGiven(o *state.Organization, user *directory.User) []*directory.Grant {
+	return slices.DeleteFunc(slices.Collect(o.GrantsOf(user.Number)), func(g *directory.Grant) bool { return g.Team != "" })
+}
+
+// ownerGroupDeleted reports whether a group that makes owners was deleted. It counts even without members, because deleted users return
+// to their groups when they are restored.
+func ownerGroupDeleted(before, after *state.Organization) bool {
+	if after.Changes() == nil {
+		return false
+	}
+	for number, group := range after.Changes().Groups { // any order: the result is the same
+		if _, exists := after.GroupByNumber(number); !exists && group != nil && slices.Contains(before.Rules().LeadsTo(group).Roles, directory.RoleOwner) {
+			return true
+		}
+	}
+	return false
+}
+
+// sameOwnerRules reports whether two settings have the same default role and make the same groups owners: in either mode, and in effect.
+func sameOwnerRules(a, b *directory.AccessSettings) bool {
+	same := func(a, b *directory.AccessRules) bool {
+		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) && slices.Equal(ownerGroups(a), ownerGroups(b))
+	}
+	return a == b || a.OwnerByGroup == b.OwnerByGroup && same(&a.Auto, &b.Auto) && same(&a.Manual, &b.Manual) && same(inEffect(a), inEffect(b))
+}
+
+func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
+	for _, mapping := range rules.Roles {
+		if mapping.Role == directory.RoleOwner {
+			groups = append(groups, mapping.Group)
+		}
+	}
+	return groups
+}
+
+// inEffect returns the rules that count now. While groups wait, that is only the default role.
+func inEffect(s *directory.AccessSettings) *directory.AccessRules {
+	if s.Waiting {
+		return &directory.AccessRules{DefaultRole: s.InForce().DefaultRole}
+	}
+	return s.InForce()
+}
+
+// accountAt returns the user who signs in with the credentials of an address. It is nil for a break-glass address, which is not an owner.
+func accountAt(o *state.Organization, address string) *directory.User {
+	switch kind, user := o.AccountKind(address); {
+	case kind == directory.AccountBreakGlass:
+		return nil
+	case kind == directory.AccountRoot && user == nil: // The root user's record is created at the first sign-in.
+		return &directory.User{ID: "root", Source: directory.SourceRoot}
+	default:
+		return user
+	}
+}

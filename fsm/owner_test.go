@@ -1,0 +1,84 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// A refused command is rolled back in the middle of an entry, without harm to the commands around it.
+func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
+	user := func(id directory.ResourceID) *command.CreateUser {
+		name := string(id) + "@acme.example"
+		return &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
+			Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: "{}",
+		}}
+	}
+	run := func(refused command.Payload) *FSM {
+		entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: dawn}
+		for i, p := range []command.Payload{
+			&command.RaiseLevel{Level: command.TenthLevel},
+			&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}},
+			user("ann"), &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}},
+			refused, user("bob"),
+		} {
+			c := command.Command{RequestID: command.RequestID{byte(i + 1)}, Deadline: dawn + 1, Organization: "acme", Actor: "user:al", ProtectOwners: i >= 4, Payload: p}
+			entry.Commands = append(entry.Commands, c.Encode())
+		}
+		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry finds its result.
+		f := newFSM(t)
+		for i, result := range f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: entry.Encode()}).(Applied).Results {
+			if (result.Error != nil) != (i == 4) {
+				t.Errorf("command %d: %v", i, result.Err())
+			}
+		}
+		if err := f.View().Check(); err != nil {
+			t.Error(err)
+		}
+		return f
+	}
+	describe := func(f *FSM) (facts [5]int) {
+		o, _ := f.View().Organization("acme")
+		for range o.Audit() {
+			facts[0]++
+		}
+		facts[1], facts[2], facts[3] = o.UserCount(directory.SourceInvited), o.GrantCount(), int(f.View().Seq())
+		if f.View().Erased("ann") {
+			facts[4]++
+		}
+		return facts
+	}
+	rolledBack, neverWritten := run(&command.DeleteUser{ID: "ann", Erase: true}), run(&command.DeleteUser{ID: "nobody"})
+	if got, want := describe(rolledBack), describe(neverWritten); got != want || got[1] != 2 {
+		t.Errorf("after a rollback the ledger has %v, want %v", got, want)
+	}
+}
+
+// An administrator may choose everything except what makes owners and the default role. Spelling out a default changes nothing.
+func TestSameOwnerRules(t *testing.T) {
+	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
+	present := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}
+	for name, test := range map[string]struct {
+		change func(*directory.AccessSettings)
+		same   bool
+	}{
+		"a filter":              {func(s *directory.AccessSettings) { s.Auto.Filter = []string{"eng-*"} }, true},
+		"the default, in words": {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleMember }, true},
+		"groups that administer": {func(s *directory.AccessSettings) {
+			s.Auto.Roles = []directory.GroupRole{{Group: "it", Role: directory.RoleAdministrator}}
+		}, true},
+		"another default":            {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleAdministrator }, false},
+		"a group of owners":          {func(s *directory.AccessSettings) { s.Auto.Roles = owners }, false},
+		"no owners by group":         {func(s *directory.AccessSettings) { s.OwnerByGroup = false }, false},
+		"the mode that makes owners": {func(s *directory.AccessSettings) { s.Mode = directory.AccessManual }, false},
+	} {
+		next := present
+		test.change(&next)
+		if got := sameOwnerRules(&present, &next); got != test.same {
+			t.Errorf("%s: same is %t", name, got)
+		}
+	}
+}

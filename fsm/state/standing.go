@@ -1,0 +1,48 @@
+package state
+
+import (
+	"iter"
+
+	"domicile/fsm/directory"
+)
+
+// Standing is a user's record, and whether the user is an owner. It is zero for an unknown user.
+type Standing struct {
+	User    *directory.User
+	Deleted bool
+	Owner   bool // also if the user would be one after being activated or restored
+}
+
+// Standing returns the standing of a user, who may be deactivated or deleted.
+func (o *Organization) Standing(id directory.ResourceID, now directory.Time) Standing {
+	var s Standing
+	var facts directory.Facts = o
+	if user, ok := o.User(id); ok {
+		s.User = user
+	} else if deleted, ok := o.DeletedUser(id); ok {
+		s.User, s.Deleted, facts = deleted.User, true, factsIfRestored{o, deleted.Groups}
+	} else {
+		return s
+	}
+	active := *s.User
+	active.Active = true
+	s.Owner = directory.Derive(o.access.rules, facts, &active, now).Role == directory.RoleOwner
+	return s
+}
+
+// factsIfRestored adds the memberships that a deleted user gets back when restored.
+type factsIfRestored struct {
+	*Organization
+	groups []directory.Number
+}
+
+func (f factsIfRestored) MembershipsOf(user directory.Number) iter.Seq[directory.Membership] {
+	return func(yield func(directory.Membership) bool) {
+		for _, number := range f.groups {
+			if group, ok := f.GroupByNumber(number); ok && !yield(directory.Membership{Group: group}) {
+				return
+			}
+		}
+		f.Organization.MembershipsOf(user)(yield)
+	}
+}
