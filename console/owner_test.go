@@ -192,7 +192,7 @@ func TestOwners_administratorsManageEverybodyElse(t *testing.T) {
 			requestOf(api.Do.RestoreUser, api.None{}, "gone-id"),
 			convert("invited", "member-id", "invited-id"), // The owner has this source already.
 			requestOf(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
-			requestOf(api.Do.DeleteUser, api.UserDeletion{Erase: true}, "member-id"),
+			requestOf(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		} {
 			if err := r.run(c, admin.Caller); err != nil {
 				t.Errorf("level %d, %s: %v", level, r.ID, err)
@@ -217,6 +217,12 @@ func TestOwners_promotionDuringARequestIsSeen(t *testing.T) {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
+}
+
+func TestDeleteUser_administratorsCannotErase(t *testing.T) {
+	c := newCompany(t, command.MaxLevel)
+	refused(t, c.harness, api.Do.DeleteUser, as(api.Administrator, c.org, "member-id"), directory.KindForbidden, "", api.UserDeletion{Erase: true})
+	run(t, c.harness, api.Do.DeleteUser, asOwner(c.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
 func TestOwners_operatorIsNotChecked(t *testing.T) {

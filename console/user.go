@@ -218,6 +218,9 @@ func (s *Service) getUser(ctx context.Context, at api.At, _ api.None) (api.UserW
 func (s *Service) deleteUser(ctx context.Context, at api.At, in api.UserDeletion) (api.None, error) {
 	method := directory.SyncDelete
 	if in.Erase {
+		if err := Allow(at, api.Do.EraseUser.Need); err != nil {
+			return api.None{}, err
+		}
 		method = directory.SyncErase
 	}
 	id := directory.ResourceID(at.ID)

@@ -49,7 +49,7 @@ func TestConsent_needsAnOwnerOrAnOwnersKey(t *testing.T) {
 	stored, _ := e.view().Organization(e.id)
 	root, _ := stored.RootUser()
 	row := o.do(ask{method: "GET", path: e.path + "/audit?page_size=1"}).body
-	for _, want := range []string{"move.consented", `"key:` + second, "key_created_by", `"user:` + string(root.ID), "root@acme.example"} {
+	for _, want := range []string{"move.consented", `"key:` + second, "key_created_by", `"user:` + string(root.ID), `"kind":"user"`} {
 		if !strings.Contains(row, want) {
 			t.Errorf("the audit row lacks %s: %s", want, row)
 		}

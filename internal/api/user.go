@@ -176,5 +176,5 @@ type UserQuery struct {
 
 // UserDeletion says how a user is deleted.
 type UserDeletion struct {
-	Erase bool `json:"erase" flag:"erase" usage:"permanently, so that the user cannot be restored" doc:"Delete the user permanently."`
+	Erase bool `json:"erase" flag:"erase" usage:"permanently, so that the user cannot be restored" doc:"Delete the user permanently. Administrators may not."`
 }

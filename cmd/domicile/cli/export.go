@@ -22,13 +22,16 @@ import (
 
 // noFile says why an operation that shows something of an organization has no file in an export.
 var noFile = map[string]string{
-	api.Do.ExportAudit.ID:            "audit.json has its entries",
-	api.Do.GetUser.ID:                "users.json has all of it",
-	api.Do.GetSnapshot.ID:            "users.json and groups.json have what it tells of people",
-	api.Do.ListUserLinks.ID:          "links.json has them",
-	api.Do.ListUserAttributes.ID:     "scim-users.json has them",
-	api.Do.ExplainUserAccess.ID:      "follows from users.json and access.json",
-	api.Do.GetEventSource.ID:         "is about the feed; the region holds nothing of it",
+	api.Do.ExportAudit.ID:        "audit.json has its entries",
+	api.Do.GetUser.ID:            "users.json has all of it",
+	api.Do.GetSnapshot.ID:        "users.json and groups.json have what it tells of people",
+	api.Do.ListUserLinks.ID:      "links.json has them",
+	api.Do.ListUserAttributes.ID: "scim-users.json has them",
+	api.Do.ExplainUserAccess.ID:  "follows from users.json and access.json",
+	api.Do.GetEventSource.ID:     "is about the feed; the region holds nothing of it",
+
+	api.Do.ListOrganizationKeyDescendants.ID: "keys.json and setup-links.json have them",
+
 	api.Do.GetTeam.ID:                inList,
 	api.Do.GetDomain.ID:              inList,
 	api.Do.GetSchema.ID:              inList,
