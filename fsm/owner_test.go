@@ -46,7 +46,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 			facts[0]++
 		}
 		facts[1], facts[2], facts[3] = o.UserCount(directory.SourceInvited), o.GrantCount(), int(f.View().Seq())
-		if f.View().Erased("ann") {
+		if f.View().Erased("acme", "ann") {
 			facts[4]++
 		}
 		return facts

@@ -57,7 +57,9 @@ func (d *draft) doubt(format string, args ...any) {
 }
 
 // erased reports whether a user of the organization was erased.
-func (d *draft) erased(user *directory.User) bool { return d.now.Erased(d.tombstone.Organization, user.ID) }
+func (d *draft) erased(user *directory.User) bool {
+	return d.now.Erased(d.tombstone.Organization, user.ID)
+}
 
 func (d *draft) people() {
 	fork, o, t := d.fork, d.o, d.tombstone

@@ -21,12 +21,11 @@ type actor struct {
 	// organization is the only one in which the actor may act; nil means all.
 	organization *organization
 
-	mayChangeOwners bool // it may change or remove an existing owner
-	mayCreateOwners bool
+	mayChangeOwners bool // it may create, change and remove owners
 	mayConsent      bool // to a move
 }
 
-var operator = &actor{name: "operator", token: servicestest.OperatorToken, mayChangeOwners: true, mayCreateOwners: true}
+var operator = &actor{name: "operator", token: servicestest.OperatorToken, mayChangeOwners: true}
 
 // credential is a SCIM token, an API key or a setup link.
 type credential struct {
@@ -36,7 +35,6 @@ type credential struct {
 
 func (o *organization) addCredential(c *credential) *credential {
 	c.organization = o
-	c.mayCreateOwners = c.mayCreateOwners || c.kind == "token"
 	o.credentials = append(o.credentials, c)
 	return c
 }
@@ -106,7 +104,7 @@ func (t *turn) signedIn(role string) *actor {
 	isOwner := role == "owner"
 	return &actor{
 		name: role + " " + t.names[id], browser: t.browsers[id], organization: t.organization,
-		mayChangeOwners: isOwner, mayCreateOwners: isOwner, mayConsent: isOwner,
+		mayChangeOwners: isOwner, mayConsent: isOwner,
 	}
 }
 
@@ -115,17 +113,18 @@ func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
 	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session", nil).json().object("user").id()
 }
 
-// signIn signs somebody in through the identity provider, which accepts everybody. It returns the user's id, or "".
+// signIn signs somebody in through the identity provider. It returns the user's id, or "".
 func (t *turn) signIn(email string) (id string) {
-	local, _, _ := strings.Cut(email, "@")
+	local, domain, _ := strings.Cut(email, "@")
 	t.provider.AddUser(oidctest.User{Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password"})
 	browser := oidctest.NewBrowser(t.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
 	// A sign-in can make an owner in the same way as the identity provider can: by the default role.
-	t.as(&actor{name: "browser", browser: browser, mayChangeOwners: true, mayCreateOwners: true})
+	t.as(&actor{name: "browser", browser: browser, mayChangeOwners: true})
 	t.perform("sign-in", "sign in as "+email, nil, func() response {
 		started := t.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
-		if location := started.Header.Get("Location"); strings.HasPrefix(location, t.provider.Issuer()) {
+		location := started.Header.Get("Location")
+		if client := must(url.Parse(location)).Query().Get("client_id"); client != "" && t.clientDomains[client] == domain {
 			_, _, err := browser.SignIn(t.t.Context(), location, email, "password")
 			must(0, err)
 		}

@@ -156,7 +156,7 @@ func (t *transition) checkOwners() {
 		if was && !t.actor.mayChangeOwners {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
-		if is && !was && !t.actor.mayCreateOwners {
+		if is && !was && !t.actor.mayChangeOwners {
 			t.fail(owners, "somebody became an owner without permission", "%s: %v", t.actor.name, c)
 		}
 	}

@@ -25,7 +25,7 @@ func (t *turn) createKey(right string) *credential {
 	}
 	return t.addCredential(&credential{"key", created.json().id(), actor{
 		name: name, token: created.json().text("key"), mayConsent: t.actor.mayConsent,
-		mayChangeOwners: right == "teams:write" || right == "people:write", mayCreateOwners: right == "teams:write",
+		mayChangeOwners: right == "teams:write",
 	}})
 }
 

@@ -65,7 +65,9 @@ func (t *turn) checkListed(predicted object, before *observation) {
 			ofOrganization := c.kind == "organization" && (step["part"] == "settings" || step["part"] == "domains")
 			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
 		})
-		if !listed && (!derived(c) || predicted.number("done") == 0) {
+		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
+			encode(before.record()["withheld_attributes"]) != encode(t.now.record()["withheld_attributes"])
+		if !listed && !hidden && (!derived(c) || predicted.number("done") == 0) {
 			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c, encode(predicted["steps"]))
 		}
 	}

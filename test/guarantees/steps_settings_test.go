@@ -23,6 +23,7 @@ func (w *world) registerClient(connection object, secret string) {
 		client.RedirectURIs = append(client.RedirectURIs, r.URL+"/signin-oidc/"+connection.id())
 	}
 	w.provider.SetClient(client)
+	w.clientDomains[client.ID] = connection.texts("domains")[0]
 }
 
 // freeDomain returns a domain without a connection, if the organization has one.

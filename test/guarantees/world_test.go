@@ -28,6 +28,7 @@ type world struct {
 	provider      *oidctest.Provider
 	receiver      *httptest.Server // of webhooks
 	loopback      http.Transport
+	clientDomains map[string]string // by client id: the domain whose people have an account there
 	regions       []*region
 	organizations []*organization
 
@@ -84,7 +85,7 @@ func (o *organization) domains() []string {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, dns: sharedDNS(t), succeeded: map[string]int{}}
+	w := &world{t: t, dns: sharedDNS(t), succeeded: map[string]int{}, clientDomains: map[string]string{}}
 	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.provider = must(oidctest.New(oidctest.Config{Now: w.clock.Now}))
 	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
