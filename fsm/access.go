@@ -186,6 +186,9 @@ func putAccess(tx *applying, o *state.Organization, p *command.PutAccess) (comma
 	before := accessValues(o)
 	next := p.Settings
 	next.Actor, next.Modified, next.Version = tx.actor, tx.now, tx.seq
+	if tx.state.Level() >= command.TenthLevel {
+		o.TouchTeamsOfFormerGroups()
+	}
 	o.PutAccess(&next)
 	tx.convert(o, p.Convert, directory.SourceSCIM)
 	var changes []directory.AuditChange

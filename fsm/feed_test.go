@@ -207,6 +207,24 @@ func TestFeed_isTheState(t *testing.T) {
 	}
 }
 
+func TestFeed_reportsTheTeamOfADeletedGroupWhenRulesChange(t *testing.T) {
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.acme(2)
+	l.provider(staff("staff", 2))
+	l.provider(&command.DeleteGroup{ID: "staff"})
+	loss, _ := newestLoss(l.organization("acme"))
+	l.do("acme", &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0)}})
+	m := newMirror()
+	for _, mode := range []directory.AccessMode{directory.AccessManual, directory.AccessAuto} {
+		l.do("acme", &command.PutAccess{ExpectVersion: l.organization("acme").Rules().Settings().Version, Settings: directory.AccessSettings{Mode: mode}})
+		m.follow(t, l.fsm.View())
+		if differs := m.differs(snapshotOfView(l.fsm.View())); differs != "" {
+			t.Errorf("in mode %v: %s", mode, differs)
+		}
+	}
+}
+
 // What random histories seldom come to: places that an owner gives back and takes again, a group that takes another one's place, telephone
 // numbers, and people who are erased.
 func TestFeed_isTheState_seldom(t *testing.T) {

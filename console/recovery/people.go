@@ -66,6 +66,12 @@ func (p *planner) removePeople() {
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
 			continue
 		}
+		if deleted && current.Source == directory.SourceInvited { // A later restore of the user must find the data that was deleted.
+			p.restoreInvited(old, current)
+			if current, ok = p.now.User(user.ID); !ok {
+				continue
+			}
+		}
 		s := userStep(goes, current, &command.DeleteUser{ID: current.ID, ExpectVersion: current.Version})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
 			s = s.onlyIfChosen("this user came from the identity provider")

@@ -146,6 +146,7 @@ func (p *planner) restoreTeams() {
 		}
 		s := newStep(changes, old.ID, old.Name, &command.PutTeam{
 			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
+			BesideGroups: p.now.region.Level() >= command.TenthLevel,
 		})
 		if !exists {
 			s.Change = returns

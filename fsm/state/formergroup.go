@@ -97,6 +97,14 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
+// TouchTeamsOfFormerGroups must precede a change of the rules. A deleted group with restored members has a team too, and without this
+// call the feed has no event when that team appears or disappears.
+func (o *Organization) TouchTeamsOfFormerGroups() {
+	for former := range formerGroups.by(o, formerByName).All() {
+		o.touchTeam(former.Group.Team)
+	}
+}
+
 // stand notes whether a deleted group has restored members.
 func (o *Organization) stand(group directory.Number, stands bool) {
 	former, ok := formerGroups.get(o, &directory.FormerGroup{Group: directory.Group{Number: group}})

@@ -19,8 +19,7 @@ func (t *transition) checkRevocations() {
 		id, field, _ := strings.Cut(choice, ":")
 		returns := field == "" && t.before.find("connection", id) == nil && t.before.find("webhook", id) == nil
 		if t.action.operation == do.RecoverOrganization.ID && (strings.HasSuffix(field, "secret") || returns || t.lossy) {
-			maps.DeleteFunc(t.retired, func(_, owner string) bool { return owner == id }) // The caller chose the secret in the backup.
-			delete(t.secrets, id)
+			t.forgetSecrets(id) // The caller chose the secret in the backup.
 		}
 	}
 	for _, kind := range credentialKinds {
@@ -37,6 +36,9 @@ func (t *transition) checkRevocations() {
 	}
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.is("enabled") {
+			if t.lossy { // Without a copy, the backup's secret is the only one. It is used only after somebody enables the connection.
+				t.forgetSecrets(connection.id())
+			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] || t.before.find("connection", connection.id()).is("enabled")
 		} else if t.revoked[connection.id()] {
 			t.fail(revocations, "a disabled connection is enabled again", "%s", connection.id())
@@ -89,6 +91,11 @@ func (m *model) retire(id string) {
 		m.retired[m.secrets[id][0]] = id
 		m.secrets[id] = m.secrets[id][1:]
 	}
+}
+
+func (m *model) forgetSecrets(id string) {
+	maps.DeleteFunc(m.retired, func(_, owner string) bool { return owner == id })
+	delete(m.secrets, id)
 }
 
 func (w *world) sawSecret(secret string) {

@@ -66,6 +66,7 @@ func (w *world) observe(o *organization) *observation {
 			seen.resources[list.kind] = body.objects(list.member)
 		}
 	}
+	seen.record()["withheld_attributes"] = sorted(seen.record().texts("withheld_attributes"))
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
 		for _, team := range w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id()).json().objects("teams") {
@@ -88,6 +89,14 @@ func (w *world) observe(o *organization) *observation {
 		}
 	}
 	return seen
+}
+
+// sorted returns a set of strings as a JSON array.
+func sorted(set []string) (array []any) {
+	for _, text := range slices.Sorted(slices.Values(set)) {
+		array = append(array, text)
+	}
+	return array
 }
 
 func (s *observation) record() object { return s.resources["organization"][0] }

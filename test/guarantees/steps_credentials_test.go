@@ -47,7 +47,9 @@ var credentialSteps = []stepKind{
 	{2, func(t *turn) {
 		t.createKey(pick(t, "people:write", "teams:write", "organizations:write", "keys:write"))
 	}},
-	{2, func(t *turn) { t.do(do.RevokeOrganizationKey.Row, nil, t.any("key").id()) }},
+	{2, func(t *turn) {
+		t.doWithQuery(do.RevokeOrganizationKey.Row, pick(t, "", "?cascade=true"), nil, t.any("key").id())
+	}},
 	{1, func(t *turn) {
 		if link := t.createSetupLink(); link != nil && t.chance(60) {
 			t.do(do.RevokeSetupLink.Row, nil, link.id)

@@ -97,7 +97,7 @@ var providerSteps = []stepKind{
 		t.choosing(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.document(t.rng.IntN(4)))
 	}},
 	{5, func(t *turn) {
-		user := t.provisioned()
+		user := pick(t, t.now.where("user", has("source", "scim"))...)
 		t.next.removed = user.id()
 		t.scim(http.MethodPatch, "Users", user.id(), patch(replace("active", false), replace("title", "title."+t.ownPerson(user).marker()+"left")))
 	}},
@@ -106,7 +106,7 @@ var providerSteps = []stepKind{
 		t.choosing(id).scim(http.MethodPatch, "Users", id, patch(replace("active", true)))
 	}},
 	{1, func(t *turn) { // The request fails, and the sync log keeps its body.
-		user := t.provisioned()
+		user := pick(t, t.now.where("user", has("source", "scim"))...)
 		t.scim(http.MethodPatch, "Users", user.id(), patch(replace("active", "maybe "+t.ownPerson(user).marker())))
 	}},
 	{5, func(t *turn) {

@@ -101,6 +101,10 @@ func undoMayLeave(c change) bool {
 		return c.after == ""
 	case "deleted user": // What the restore created is deleted, and what it restored has another time of deletion.
 		return c.before == "" || c.field == "deleted"
+	case "user": // A change of address sends the invitation again.
+		return c.field == "invitation" && c.before != "" && c.after != ""
+	case "key": // The caller who restores a key counts as its creator.
+		return c.field == "created_by" && c.before != "" && c.after != ""
 	case "schema": // It only grows.
 		return c.field == "attributes" && len(c.after) > len(c.before)
 	}

@@ -107,9 +107,28 @@ func (t *turn) importPerson() {
 	}
 }
 
+// importStranger imports somebody who claims a person's address without proof. That must not change an existing user, nor link to one.
+func (t *turn) importStranger() {
+	document, connection := t.person().document(0), pick(t, t.now.resources["connection"]...)
+	delete(document, schemaURN)
+	delete(document, "externalId")
+	t.unique++
+	row := object{"resource": document, "email_unverified": true, "roles": []string{"administrator"}, "accounts": []object{
+		{"issuer": t.provider.Issuer(), "client_id": connection.text("client_id"), "subject": fmt.Sprint("stranger-", t.unique)},
+	}}
+	before := t.now
+	t.as(operator).do(do.ImportPart.Row, object{"organization": object{"known_as": t.slug}, "people": []object{row}})
+	for _, c := range changes(before.facts, t.now.facts) {
+		if before.find("user", c.id) != nil || c.kind == "link" && before.find("user", t.now.find("link", c.id).text("user")) != nil {
+			t.fail(owners, "an unverified address matched an existing user", "%v", c)
+		}
+	}
+}
+
 // transferSteps bring data from elsewhere.
 var transferSteps = []stepKind{
 	{3, (*turn).move},
 	{2, (*turn).testCopy},
 	{7, (*turn).importPerson},
+	{2, (*turn).importStranger},
 }
