@@ -133,6 +133,10 @@ chaos: build strace postgresql ## two regions under load while leaders are kille
 	$(GO) run ./test/chaos -binary $(BIN) $(ARGS)
 	$(if $(ARGS),,$(MAKE) --no-print-directory message-order chart)
 
+.PHONY: guarantees
+guarantees: ## the access guarantees under random sequences of operations, with new seeds, for DURATION (default 30m)
+	$(GO) test -count=1 -v -timeout 0 ./test/guarantees -first $(or $(FIRST),$(shell date +%s)) -duration $(or $(DURATION),30m)
+
 .PHONY: message-order
 # Each process runs 100 seeds, because raft leaves goroutines behind that keep their node in memory.
 message-order: ## the cluster under random message order, on a fake clock, for SEEDS seeds (default 2000, about 25 minutes)

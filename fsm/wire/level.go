@@ -13,5 +13,5 @@ const (
 	SeventhLevel = 7  // v0.8: who was erased, tombstones, archives and moves of organizations, resealing, audit chains, webhooks for all logs
 	EighthLevel  = 8  // v0.9: reference ids, attributes, brands, imports, and what applications choose about their tokens
 	NinthLevel   = 9  // v0.13: when a new ledger was founded, the running checksum and its markers
-	TenthLevel   = 10 // v0.14
+	TenthLevel   = 10 // v0.14: protected owners, complete erasure, unverified addresses, copies of deleted organizations, creators of keys
 )

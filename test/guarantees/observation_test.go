@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -16,6 +17,8 @@ type observation struct {
 	resources map[string][]object // by kind
 	// facts has the JSON value of each field, by "kind id field".
 	facts map[fact]string
+	// restoredLoss is true if somebody has access that was restored from a loss.
+	restoredLoss bool
 }
 
 type fact struct{ kind, id, field string }
@@ -69,7 +72,9 @@ func (w *world) observe(o *organization) *observation {
 	seen.record()["withheld_attributes"] = sorted(seen.record().texts("withheld_attributes"))
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
-		for _, team := range w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id()).json().objects("teams") {
+		access := w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id())
+		seen.restoredLoss = seen.restoredLoss || bytes.Contains(access.body, []byte(`"loss_id"`))
+		for _, team := range access.json().objects("teams") {
 			teams[team.id()] = team["role"]
 		}
 		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Row, nil, o.id, user.id()).json().objects("attributes") {

@@ -88,14 +88,22 @@ func (t *turn) restoreAndUndo() {
 		t.fail(previews, "an undo was refused", "%s", restored["undo"])
 	}
 	for _, c := range changes(before.facts, t.now.facts) {
-		if !undoMayLeave(c) {
+		if !undoMayLeave(c, before, t.now) {
 			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v", c)
 		}
 	}
 }
 
-// undoMayLeave reports whether an undo may leave a change.
-func undoMayLeave(c change) bool {
+// undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases.
+func undoMayLeave(c change, before, after *observation) bool {
+	ofAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
+	if ofAccess && before.restoredLoss && after.gainers(before) == 0 { // That access is temporary, and never returns once it has ended.
+		return true
+	}
+	shared := func(user object) bool { return len(before.where("user", sameAddress(primaryEmail(user)))) > 1 }
+	if len(before.where("user", shared)) > 0 && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
+		return true // A user cannot return to an address that another user has.
+	}
 	switch c.kind {
 	case "session", "link": // They end with their user or connection, and never return.
 		return c.after == ""
