@@ -15,6 +15,9 @@ import (
 // the guards and earlier releases never take it for a backup of the region.
 const copyExtension = ".deleted"
 
+// IsCopy reports whether a file's name or path is that of a copy.
+func IsCopy(name string) bool { return strings.HasSuffix(name, copyExtension) }
+
 // CopyNamed parses the name of a copy.
 func (s *Store) CopyNamed(name string) (Backup, bool) {
 	rest, ours := strings.CutPrefix(name, s.Identity.Region+"-")

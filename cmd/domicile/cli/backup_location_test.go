@@ -265,3 +265,12 @@ func TestManual_listsWhatWasRevokedSinceTheBackup(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
+
+func TestRestore_refusesTheCopyOfAnOrganization(t *testing.T) {
+	const real, saved = "us-20261222T200000Z.backup", "us-20261222T210000Z-9.deleted"
+	n := newLostNode(t)
+	n.backUp(real, 5)
+	n.backUp(saved, 8)
+	n.want(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
+	n.want(0, `^file +`+real, "restore", "--from", "latest")
+}

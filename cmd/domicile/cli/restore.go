@@ -13,6 +13,7 @@ import (
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node"
 	"domicile/cmd/domicile/node/config"
+	"domicile/console/backup"
 )
 
 func newRestoreCommand() *cobra.Command {
@@ -77,8 +78,11 @@ func newRestoreCommand() *cobra.Command {
 	return cmd
 }
 
-func restoreFile(cmd *cobra.Command, cfg config.Config, backup string) (backupReport, error) {
-	f, err := os.Open(backup)
+func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
+	if backup.IsCopy(path) { // It would give a region without its other organizations, keys and settings.
+		return backupReport{}, fmt.Errorf("%s is the copy of one deleted organization, not a backup of the region; use domicile org restore", path)
+	}
+	f, err := os.Open(path)
 	if err != nil {
 		return backupReport{}, err
 	}
@@ -87,11 +91,11 @@ func restoreFile(cmd *cobra.Command, cfg config.Config, backup string) (backupRe
 	if err != nil {
 		return backupReport{}, err
 	}
-	summary, err := node.Restore(cmd.Context(), cfg, backup, f, warnings(cmd.ErrOrStderr()))
+	summary, err := node.Restore(cmd.Context(), cfg, path, f, warnings(cmd.ErrOrStderr()))
 	if err != nil {
 		return backupReport{}, err
 	}
-	return newBackupReport(backup, info.Size(), summary), nil
+	return newBackupReport(path, info.Size(), summary), nil
 }
 
 // restoreFromLocation restores a backup in the configured location. It never asks, so that a job can run it.
