@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"path"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -55,5 +56,29 @@ func TestDeleteOrganization_copyKeepsItsKeyInUse(t *testing.T) {
 	o.must(http.StatusNoContent, ask{method: "DELETE", path: o.organization("acme")})
 	if got := o.do(ask{method: "GET", path: "/api/v1/keyring"}).body; !strings.Contains(got, "key-of-the-copy") {
 		t.Errorf("the key ring is %s", got)
+	}
+}
+
+func TestConsole_restoreListsChangesBesideManyChoices(t *testing.T) {
+	o := newOffice(t)
+	o.keepBackups()
+	id := directory.OrganizationID(path.Base(o.organization("acme")))
+	const leavers = 1001
+	for i := range leavers {
+		name := strconv.Itoa(i)
+		fields := command.UserFields{Active: true, UserName: name, UserNameKey: name, Attributes: "{}"}
+		o.ledger.Must(id, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields})
+	}
+	o.ledger.Must(id, &command.PutTeam{ID: "support", TeamFields: directory.TeamFields{Name: "Night shift"}, NameKey: "night shift"})
+	name := backupIn(t, o.do(backUpNow))
+	for i := range leavers {
+		o.ledger.Must(id, &command.DeleteUser{ID: directory.ResourceID(strconv.Itoa(i))})
+	}
+	o.ledger.Must(id, &command.DeleteTeam{ID: "support"})
+	page := o.do(ask{method: "GET", path: "/console/acme/recovery?backup=" + name, visit: o.operator()}).body
+	for _, text := range []string{"Night shift", "1 more change"} {
+		if !strings.Contains(page, text) {
+			t.Errorf("the page lacks %q", text)
+		}
 	}
 }

@@ -20,6 +20,9 @@ type fromBackup struct {
 	Asked   api.Recovery
 	Plan    *api.Recovered // nil: no backup was chosen yet
 	Parts   []string       // of the plan, each once
+
+	Steps, Choices []api.RecoveryStep // of the plan; choices are taken only if they are selected
+	More           int                // steps that are not listed
 }
 
 // recoverable lists the backups and, once one is chosen, what would come back from it.
@@ -40,14 +43,21 @@ func recoverable(v *Visit) (any, error) {
 		if step.Part != "" && !slices.Contains(shown.Parts, step.Part) {
 			shown.Parts = append(shown.Parts, step.Part)
 		}
-	}
-	if len(plan.Steps) > maxStepsShown {
-		plan.Steps, plan.More = plan.Steps[:maxStepsShown], len(plan.Steps)-maxStepsShown
+		list := &shown.Steps
+		if step.Outcome == "chosen" {
+			list = &shown.Choices
+		}
+		if len(*list) < maxStepsShown {
+			*list = append(*list, step)
+		} else {
+			shown.More++
+		}
 	}
 	return shown, err
 }
 
 const (
+	// maxStepsShown limits each table by itself, so that many choices do not hide what the restore changes.
 	maxStepsShown = 1000
 	// maxUndoChoices keeps the link of the undo short enough for a cookie. The undo's preview offers the other choices.
 	maxUndoChoices = 20
