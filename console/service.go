@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"slices"
 	"sync"
@@ -27,7 +28,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Deps is what the console needs. All fields are required but DNS, Others, Resources and Used.
+// Deps is what the console needs. All fields are required but DNS, Logger, Others, Resources and Used.
 type Deps struct {
 	Proposer  command.Proposer
 	Viewer    state.Viewer
@@ -47,6 +48,7 @@ type Deps struct {
 	Webhooks *http.Client // the way to the addresses that events are sent to; nil: Egress
 	Dev      bool         // they may be http
 	Now      func() time.Time
+	Logger   *slog.Logger
 	// LocksOut reports whether a user can sign in before a change, and cannot after it.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
 	// Used is told when a key was used, and from where; it must not block. nil: lists do not know.
@@ -97,7 +99,10 @@ func New(deps Deps) (*Service, error) {
 		}),
 		operations: make(map[string]api.Bound),
 	}
-	s.recovery = &recovery.Service{Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Try: deps.Try, Now: deps.Now}
+	s.recovery = &recovery.Service{
+		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Try: deps.Try, Now: deps.Now,
+		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
+	}
 	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Try: deps.Try, Now: deps.Now}
 	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
 	brands := brand.Service{Ledger: books}

@@ -42,6 +42,8 @@ func (s *Service) Delete(ctx context.Context, at api.At) error {
 			deletion.Copy, deletion.Frozen = name, freeze.Version
 		} else {
 			telemetry.EventFrom(ctx).SetError("copy_failed")
+			s.Logger.Warn("cannot save a copy of the organization; it is deleted anyway, and can be restored only from a backup",
+				"organization", at.Organization, "error", err)
 		}
 		_, err = s.Propose(detached, at, deletion)
 		return err

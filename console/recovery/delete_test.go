@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -267,4 +268,62 @@ func TestRecover_refusesTheBackupOfATestCopy(t *testing.T) {
 	w.restore(api.Recovery{})
 	w.Must(acme, &command.DeleteOrganization{})
 	refused("deleted without a copy")
+}
+
+func TestDelete_warnsWhyThereIsNoCopy(t *testing.T) {
+	w := newWorld(t)
+	var log strings.Builder
+	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
+	if w.delete(); !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
+		t.Errorf("the log has %q", log.String())
+	}
+}
+
+func TestRecover_expiredCopyAsksForABackup(t *testing.T) {
+	w := newWorld(t)
+	w.delete()
+	if err := os.Remove(w.copies()[0]); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil || !strings.Contains(err.Error(), "name a backup") {
+		t.Errorf("it gives %v", err)
+	}
+}
+
+func TestRecover_namesARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
+	w := newWorld(t)
+	w.Must("", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
+	w.Must(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: "auditor"}, {User: "cat", Role: "auditor"}}})
+	w.delete()
+	w.Must("", &command.DeleteRole{ID: "auditor"})
+	if steps := w.restore(api.Recovery{}).Steps; len(steps) != 2 || steps[1].ID != "auditor" || steps[1].Outcome != outcomeSkipped {
+		t.Errorf("the steps are %+v", steps)
+	}
+}
+
+func TestRecover_earlierCopyDoesNotBringBackAnErasedPerson(t *testing.T) {
+	for _, withCopy := range []bool{false, true} {
+		w := newWorld(t)
+		w.delete()
+		earlier := w.restore(api.Recovery{}).Backup.Name
+		w.Must(acme, &command.MoveUser{ID: "ann", UserFields: person("annie", directory.SourceInvited).UserFields})
+		w.Must(acme, &command.DeleteUser{ID: "ann"})
+		w.Must(acme, &command.EraseUser{ID: "ann"})
+		if withCopy {
+			w.delete()
+		} else {
+			w.Must(acme, &command.DeleteOrganization{})
+		}
+		w.restore(api.Recovery{Backup: earlier, Also: []string{"ann"}})
+		var archive bytes.Buffer
+		if err := w.view().Archive(&archive, w.organization(), state.Whole); err != nil {
+			t.Fatal(err)
+		}
+		for _, address := range []string{"ann@acme.example", "annie@acme.example"} {
+			if bytes.Contains(archive.Bytes(), []byte(address)) {
+				t.Errorf("with a copy %t: the organization has %s", withCopy, address)
+			}
+		}
+	}
 }

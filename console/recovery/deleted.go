@@ -97,7 +97,7 @@ func (r *recovery) openCopy(ctx context.Context, then side, t *directory.Tombsto
 // arrive creates the organization from a draft, in one command.
 func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
 	id := o.Record().ID
-	lost := withoutTaken(fork, o, now)
+	lost, missing := withoutTaken(fork, o, now), withoutMissing(fork, o, now)
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
 		next.Cursor = move.Behind
@@ -136,6 +136,9 @@ func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organ
 	for _, name := range lost {
 		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
 	}
+	for _, name := range missing {
+		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeSkipped, "the region no longer has this role or plan")
+	}
 	return now, nil
 }
 
@@ -160,8 +163,8 @@ const (
 	restoredSlug = "-restored"
 )
 
-// withoutTaken removes from a backup what other organizations have taken since, and what the region no longer has. It returns the affected slug,
-// domains, reference id and client ids.
+// withoutTaken removes from a backup what other organizations have taken since. It returns the affected slug, domains, reference id
+// and client ids.
 func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -178,9 +181,6 @@ func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lo
 	if _, taken := now.OrganizationByReferenceID(record.ReferenceID); taken {
 		lost, record.ReferenceID = append(lost, record.ReferenceID), ""
 	}
-	if !now.Settings().HasPlan(record.Plan) {
-		record.Plan = ""
-	}
 	fork.PutOrganization(&record)
 	for _, connection := range slices.Collect(o.Connections()) {
 		if _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); taken {
@@ -193,8 +193,24 @@ func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lo
 			state.ConnectionRequests.Delete(o, request)
 		}
 	}
+	return lost
+}
+
+// withoutMissing removes from a backup the plan and the roles that the region no longer has, and returns their names.
+func withoutMissing(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
+	if record := *o.Record(); !now.Settings().HasPlan(record.Plan) {
+		missing, record.Plan = append(missing, record.Plan), ""
+		fork.PutOrganization(&record)
+	}
+	settings := o.Rules().Settings()
+	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
+		if !now.HasRole(mapping.Role) {
+			missing = append(missing, string(mapping.Role))
+		}
+	}
 	for _, grant := range slices.Collect(o.AllGrants()) {
 		if grant.Team == "" && !now.HasRole(grant.Role) {
+			missing = append(missing, string(grant.Role))
 			fork.DropGrant(o, grant)
 		}
 	}
@@ -202,5 +218,6 @@ func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lo
 		rules.Version = fork.NextSeq()
 		o.PutAccess(&rules)
 	}
-	return lost
+	slices.Sort(missing)
+	return slices.Compact(missing)
 }

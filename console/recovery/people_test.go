@@ -1,12 +1,14 @@
 package recovery
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -166,4 +168,26 @@ func TestRecover_exactlyRestoresATeamWhoseNameWasReused(t *testing.T) {
 	w.same(before)
 	w.undo(done)
 	w.same(ruined)
+}
+
+func TestRecover_stepsThatWaitLeaveTimeForTheOthers(t *testing.T) {
+	const leavers = 40
+	w := newWorld(t)
+	id := func(i int) directory.ResourceID { return directory.ResourceID("leaver" + strconv.Itoa(i)) }
+	for i := range leavers {
+		w.byProvider(person(id(i), directory.SourceSCIM))
+	}
+	name := w.backup()
+	for i := range leavers {
+		w.byProvider(&command.DeleteUser{ID: id(i)})
+	}
+	w.Must(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "ann", Team: "support"}, {User: "cat", Role: directory.RoleOwner}}})
+	try := w.Service.Try
+	w.Service.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
+		w.Advance(patience / 20)
+		return try(view, c)
+	}
+	if done := w.restore(api.Recovery{Backup: name}); done.Done != 2 || done.Left != 0 || len(waiting(done)) != leavers {
+		t.Errorf("%d steps are done, %d are left and %d wait", done.Done, done.Left, len(waiting(done)))
+	}
 }

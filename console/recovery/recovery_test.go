@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -44,6 +45,7 @@ func newWorldAt(t *testing.T, level uint64) *world {
 	}
 	store := &backup.Store{Place: w.place, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
 	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, Backups: store, Try: fsm.DryRun, Now: w.Clock.Now}
+	w.Logger = slog.New(slog.DiscardHandler)
 	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
 	w.Write = func(to io.Writer, view *state.View) error { return view.Snapshot(to) }
 	w.Take = func(_ context.Context, to io.WriteCloser) error {

@@ -31,6 +31,9 @@ type recovery struct {
 	at       api.At
 	preview  bool
 	deadline time.Time
+	// waitingDeadline ends the time for describing steps that were not chosen. Each request meets them again, so without a limit they
+	// could leave no time for the others.
+	waitingDeadline time.Time
 
 	done    api.Recovered
 	copy    string          // the copy from which this request undid the deletion
@@ -141,6 +144,7 @@ const maxPasses = 3
 // steps takes the steps that are chosen, and returns the organization after them.
 func (r *recovery) steps(ctx context.Context, then, now side) side {
 	r.touched = make(map[string]bool)
+	r.waitingDeadline = r.deadline.Add(-r.deadline.Sub(r.service.Now()) / 2)
 	p := planner{then: then, now: now, parts: r.Parts, exactly: r.Exactly, apply: func(now side, s step) side { return r.take(ctx, now, s) }}
 	first := len(r.done.Steps)
 	for pass := 1; ; pass++ {
@@ -171,8 +175,11 @@ func (r *recovery) take(ctx context.Context, now side, s step) side {
 	case s.payload == nil:
 		r.note(s.RecoveryStep, outcomeSkipped, s.Why)
 		return now
-	case r.late() && (r.preview || len(r.touched) > 0): // Every request of a recovery takes at least one step.
-		r.postpone(s, waits)
+	case waits && r.service.Now().After(r.waitingDeadline):
+		r.note(s.RecoveryStep, outcomeWaits, s.Why)
+		return now
+	case !waits && r.late() && (r.preview || len(r.touched) > 0): // Every request of a recovery takes at least one step.
+		r.postpone(s)
 		return now
 	}
 	result, tried := r.try(now.region, s.payload)
@@ -205,11 +212,7 @@ func (r *recovery) take(ctx context.Context, now side, s step) side {
 }
 
 // postpone counts a step for which there is no time. Only a preview lists it: the next request of a recovery takes it.
-func (r *recovery) postpone(s step, waits bool) {
-	if waits {
-		r.note(s.RecoveryStep, outcomeWaits, s.Why)
-		return
-	}
+func (r *recovery) postpone(s step) {
 	if r.done.Left++; r.preview {
 		r.note(s.RecoveryStep, outcomeUntried, "")
 	}

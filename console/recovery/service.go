@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +27,7 @@ type Service struct {
 	Write   func(io.Writer, *state.View) error // writes a view in the format of a backup
 	Try     access.Try
 	Now     func() time.Time
+	Logger  *slog.Logger
 
 	mu     sync.Mutex
 	recent []*opened // guarded by mu
@@ -110,6 +112,8 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (si
 		s.forget(read) // the place may answer next time
 	}
 	switch {
+	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
+		return side{}, directory.Errorf(directory.KindNotFound, "backup", "the copy %s has expired or was removed; name a backup to restore the organization from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
 		return side{}, ledger.None("backup", from.Name)
 	case read.err != nil:

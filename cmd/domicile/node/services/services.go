@@ -117,6 +117,7 @@ func New(p Parts) (*Services, error) {
 		Proposer: p.Ledger, Viewer: p.Ledger, Operator: p.Operator, Keyring: p.Keyring, Identity: p.Identity, Region: p.Region,
 		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: p.Try, Refuses: s.SignIn.Refuses, Used: s.Recorder.Used, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
 		Others: slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()), Resources: engine, LocksOut: oidc.LocksOut,
+		Logger: p.Logger,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start the operator's API: %w", err)
