@@ -268,9 +268,13 @@ groups:
           summary: An application of region {{ $labels.region }} has not taken a logout for {{ $value | humanizeDuration }}; the leader's log names it.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileMailsWait
+        # A mail to a rejected address also waits, for two days. So the mail server must have kept failing during the fourth hour.
         expr: >-
           max by (region, domicile_cluster) (domicile_errand_oldest_seconds{kind!="logout"}
-            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 4 * 3600
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 3 * 3600
+          and sum by (region, domicile_cluster) (increase(domicile_errands_total{kind!="logout",outcome="failed"}[30m])
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        for: 1h
         labels: {severity: ticket}
         annotations:
           summary: A mail of region {{ $labels.region }} has been waiting for {{ $value | humanizeDuration }}; after two days it is dropped.

@@ -247,8 +247,6 @@ tests:
     input_series:
       - {series: 'domicile_errand_oldest_seconds{region="us", kind="logout"}', values: "660x15"}
       - {series: 'domicile_errand_oldest_seconds{region="eu", kind="logout"}', values: "540x15"}
-      - {series: 'domicile_errand_oldest_seconds{region="us", kind="domain_lost"}', values: "18000x15"}
-      - {series: 'domicile_errand_oldest_seconds{region="eu", kind="domain_lost"}', values: "10800x15"}
       - {series: 'domicile_errands_waiting{region="us", kind="logout"}', values: "10001x15"}
       - {series: 'domicile_errands_waiting{region="eu", kind="logout"}', values: "10000x15"}
       - {series: 'domicile_webhook_refused_seconds{region="us", webhook="w1"}', values: "960x15"}
@@ -262,9 +260,6 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileLogoutsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
           exp_annotations: {summary: "An application of region us has not taken a logout for 11m 0s; the leader's log names it.",
-            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
-      - {eval_time: 10m, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A mail of region us has been waiting for 5h 0m 0s; after two days it is dropped.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 9m, alertname: DomicileErrandsPileUp}
       - {eval_time: 11m, alertname: DomicileErrandsPileUp, exp_alerts: [{exp_labels: {severity: ticket, region: us, kind: logout},
@@ -281,6 +276,25 @@ tests:
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileDomainLost, exp_alerts: [{exp_labels: {severity: ticket, region: us},
           exp_annotations: {summary: "An organization of region us lost a domain, so people in it cannot be led to their identity provider.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
+
+  # In us the mail server is down. In eu it rejects one address, and defers another mail once, while an application is down too.
+  - name: mails wait for the mail server, not for a rejected address
+    interval: 2m
+    input_series:
+      - {series: 'domicile_errand_oldest_seconds{region="us", kind="domain_lost"}', values: "0+120x160"}
+      - {series: 'domicile_errands_total{region="us", kind="domain_lost", outcome="failed"}', values: "0+0.2x160"}
+      - {series: 'domicile_errand_oldest_seconds{region="eu", kind="setup"}', values: "0+120x160"}
+      - {series: 'domicile_errands_total{region="eu", kind="setup", outcome="refused"}', values: "1x30 2x60 3x70"}
+      - {series: 'domicile_errands_total{region="eu", kind="setup", outcome="failed"}', values: "0x145 1x15"}
+      - {series: 'domicile_errands_total{region="eu", kind="logout", outcome="failed"}', values: "0+1x160"}
+    alert_rule_test:
+      - {eval_time: 3h58m, alertname: DomicileMailsWait}
+      - {eval_time: 4h4m, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "A mail of region us has been waiting for 4h 4m 0s; after two days it is dropped.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
+      - {eval_time: 5h, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
+          exp_annotations: {summary: "A mail of region us has been waiting for 5h 0m 0s; after two days it is dropped.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: four leaders, against the three of a rolling restart
