@@ -103,8 +103,8 @@ func (s *Service) mailInvited(ctx context.Context, req MailRequest) (Cookie, *Re
 
 // inviting finds the organization in which an address can sign in with a mailed code. Any organization can invite any address, so a
 // new invitation must not divert people from the organization that they use. If there are several, it prefers the one that has the
-// address's domain, then one that would open a session, then an accepted invitation, then the newest. The email names the
-// organization. It always searches all organizations, so that the response time reveals nothing.
+// address's domain, then one that would open a session, then one where the person has signed in, then one without an open invitation,
+// then the newest. The email names the organization. It always searches all organizations, so that the response time reveals nothing.
 func inviting(view *state.View, email string, now directory.Time) (found *state.Organization, ok bool) {
 	domain := directory.EmailDomain(email)
 	bestRank, newest := 0, directory.Time(0)
@@ -118,10 +118,12 @@ func inviting(view *state.View, email string, now directory.Time) (found *state.
 		switch {
 		case o.Lapsed(user, now):
 		case slices.Contains(o.Record().Domains, domain):
-			rank = 4
+			rank = 5
 		case o.ShutsOut(user, now):
 			rank = 1
-		case who.invitation == nil:
+		case o.SignedInSinceChange(user):
+			rank = 4
+		case who.invitation == nil: // An import, a conversion or a change of address leads here without the person's consent.
 			rank = 3
 		default:
 			rank = 2

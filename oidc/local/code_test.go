@@ -244,6 +244,31 @@ func TestMailCode_newInvitationDivertsNobody(t *testing.T) {
 	}
 }
 
+// An organization can get a user without an open invitation for any address.
+func TestMailCode_userWhoNeverAcceptedDivertsNobody(t *testing.T) {
+	fields := command.UserFields{Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}"}
+	for name, claim := range map[string]func(*harness){
+		"import": func(h *harness) {
+			h.Must(globex, &command.Import{Steps: []command.Payload{&command.CreateUser{ID: "new", Source: directory.SourceInvited, UserFields: fields}}})
+		},
+		"change of address": func(h *harness) {
+			h.invite(globex, "helper@elsewhere.example")
+			h.signsInto("helper@elsewhere.example")
+			h.Must(globex, &command.MoveUser{ID: "helper@elsewhere.example", UserFields: fields})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHarness(t)
+			h.signsInto(guestAddress)
+			h.Advance(time.Minute)
+			claim(h)
+			if got := h.signsInto(guestAddress); got != acme {
+				t.Errorf("the session is in %s", got)
+			}
+		})
+	}
+}
+
 // Somebody who became the root user meanwhile cannot do with the mailed code alone.
 func TestMailCode_promoted(t *testing.T) {
 	h := newHarness(t)
