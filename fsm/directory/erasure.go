@@ -97,10 +97,14 @@ func appendValues(keys []string, text string) []string {
 
 func endsAddress(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
 
-// DropContents removes all that the row quotes from its request, except for the resource's id and name.
+// DropContents removes all that the row quotes from its request, except for the resource's id and name. A failed deactivation keeps
+// its mark, because that user still has access.
 func (r *SyncRow) DropContents() {
 	r.Document, r.Operations, r.LeftOut = "", "", nil
-	if r.Detail != "" {
+	switch {
+	case r.FailedDeactivation():
+		r.Detail = NotDeactivated + Erased
+	case r.Detail != "":
 		r.Detail = Erased
 	}
 }

@@ -1,0 +1,32 @@
+package fsm
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// The request that fails to deactivate a user often mentions somebody else, such as their manager.
+func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	l.do("acme", &command.CreateUser{ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker")})
+	failure := directory.SyncRow{
+		At: l.now, Resource: "User", ID: userID(0), Name: "user.0@acme.example", Detail: directory.NotDeactivated + `"marker@acme.example" is not an id`,
+		Document: `{"active":false,"manager":"manager"}`,
+	}
+	l.logFailures(failure)
+	l.do("acme", &command.DeleteUser{ID: "manager"})
+	l.do("acme", &command.EraseUser{ID: "manager"})
+	l.logFailures(failure) // It reaches the ledger late.
+
+	marked := 0
+	for row := range l.organization("acme").SyncLog() {
+		if row.ID == userID(0) && row.FailedDeactivation() {
+			marked++
+		}
+	}
+	if left := l.markers(); marked != 2 || len(left) > 0 {
+		t.Errorf("%d of 2 entries are still marked; left of the erased user: %q", marked, left)
+	}
+}
