@@ -184,7 +184,7 @@ func (n *svgNode) checkAttributes() error {
 }
 
 var (
-	cssEscape    = regexp.MustCompile(`\\(?:[0-9a-fA-F]{1,6}\s?|.)`)
+	cssEscape    = regexp.MustCompile(`\\(?:[0-9a-fA-F]{1,6}(?:\r\n|\s)?|.)`)
 	cssNamespace = regexp.MustCompile(`@namespace\s+(?:\w+\s+)?url\(["']?http://www\.w3\.org/`)
 	cssLocalURL  = regexp.MustCompile(`url\(\s*["']?\s*(?:#|data:)`)
 	cssLoad      = regexp.MustCompile(`@import|(?:url|src|image|image-set)\(`)

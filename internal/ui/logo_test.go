@@ -103,6 +103,7 @@ func logos(t testing.TB) map[string]struct{ file, refusal string } {
 		"import":                {drawing(`<style>@import "a.css";</style>`), "another file"},
 		"split import":          {drawing(`<style>@im<![CDATA[port]]><!-- --> "a.css";</style>`), "another file"},
 		"escaped import":        {drawing(`<style>@\49 mp\ort "a.css";</style>`), "another file"},
+		"escape before CRLF":    {drawing(`<style>@\69&#13;&#10;mport "a.css";</style>`), "another file"},
 		"url in a sheet":        {drawing(`<style>a{fill:url(#a);mask:URL( 'http://acme.example/a' )}</style>`), "another file"},
 		"url in an attribute":   {drawing(`<path fill="url(http://acme.example/a#b)"/>`), "another file"},
 		"image set":             {drawing(`<g style="mask:image-set('a.png' 1x)"/>`), "another file"},
