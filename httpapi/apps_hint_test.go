@@ -15,7 +15,7 @@ import (
 func (s *shop) askedAnonymously(b *oidctest.Browser, hint string) url.Values {
 	s.world.t.Helper()
 	a := s.get(b, farewell(hint))
-	if a.status != http.StatusOK || !strings.Contains(a.body, "only the session that the application uses") ||
+	if a.status != http.StatusOK || !strings.Contains(a.body, "Other sessions stay open") || strings.Contains(a.body, "this device") ||
 		strings.Contains(a.body, "acme.example") || strings.Contains(a.body, hint) {
 		s.world.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
@@ -68,6 +68,20 @@ func TestApps_logoutKeepsAnotherPersonsSession(t *testing.T) {
 		s.holds(phone, false)
 		s.holds(sam, true)
 	}
+}
+
+func TestApps_logoutDoesNotClaimThatTheBrowserIsSignedOut(t *testing.T) {
+	s, phone, hint := leaving(t)
+	s.both("sam", "sam@acme.example")
+	sam := s.enter("sam@acme.example")
+	form := s.askedAnonymously(sam, hint)
+	form.Del("post_logout_redirect_uri")
+	a := s.do(sam, http.MethodPost, apps.PathLogout, form)
+	if a.status != http.StatusOK || strings.Contains(a.body, "You are signed out") || !strings.Contains(a.body, "stays signed in") {
+		t.Errorf("%d\n%s", a.status, a.body)
+	}
+	s.holds(phone, false)
+	s.holds(sam, true)
 }
 
 func TestApps_logoutEndsBothSessionsOfOnePerson(t *testing.T) {

@@ -178,7 +178,11 @@ func (a *server) confirmLeave(c *gin.Context) error {
 	case bye.Location != "":
 		return leave(c, bye.Location)
 	}
-	return a.showSignedOut(c, "Your session has ended.")
+	// The usual page would say that this browser is signed out, although it may have another person's session.
+	return a.show(c, http.StatusOK, ui.Message{
+		Frame: a.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
+		Text: "Anybody who is signed in to this browser stays signed in.", Action: "Your applications", Link: "/",
+	})
 }
 
 // onward returns where an application wants a browser that is back from its provider's logout; empty: nowhere.

@@ -91,7 +91,7 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	if err != nil || other == nil {
 		return bye, err
 	}
-	// ID tokens appear in addresses and logs, so a token alone does not end a session.
+	// ID tokens appear in addresses and logs, so following a link that has one must not end a session.
 	bye.Ask = true
 	if who.Session == nil || who.Session.Organization != other.Organization || who.Session.User != other.User {
 		bye.Elsewhere, bye.Person = true, ""
