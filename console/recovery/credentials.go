@@ -1,8 +1,11 @@
 package recovery
 
 import (
+	"slices"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 // restoreCredentials offers API keys, SCIM tokens and SCIM clients that were revoked.
@@ -69,4 +72,22 @@ func (p *planner) tokenStep(change string, token *directory.Token, payload comma
 		}
 		return []value{shown("tokens", tokens...)}
 	})
+}
+
+// keysOfRevokedCreators returns the keys and setup links of a deleted organization that descend from a key of the region that was
+// revoked after the deletion. A cascading revocation could not reach them.
+func keysOfRevokedCreators(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
+	deleted := now.Tombstone(id).Deleted
+	revoked := make(map[string]bool)
+	for row := range now.RegionAudit() {
+		if row.Event == "key.deleted" && row.At >= deleted {
+			revoked[directory.ActorKeyPrefix+row.Subject] = true
+		}
+	}
+	for key := range fork.KeysOf(id) {
+		if revoked[key.Actor] || slices.ContainsFunc(key.Creators, func(creator string) bool { return revoked[creator] }) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }

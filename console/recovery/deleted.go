@@ -98,6 +98,12 @@ func (r *recovery) openCopy(ctx context.Context, then side, t *directory.Tombsto
 func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
 	id := o.Record().ID
 	lost, missing := withoutTaken(fork, o, now), withoutMissing(fork, o, now)
+	orphans := keysOfRevokedCreators(fork, id, now)
+	for _, key := range orphans {
+		if !slices.Contains(r.Also, string(key.ID)) {
+			state.Keys.Delete(fork, key)
+		}
+	}
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
 		next.Cursor = move.Behind
@@ -135,6 +141,14 @@ func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organ
 	}}, outcomeDone, "")
 	for _, name := range lost {
 		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
+	}
+	for _, key := range orphans {
+		step := api.RecoveryStep{Part: "credentials", Change: returns, ID: string(key.ID), Name: key.Name, Widens: true}
+		if slices.Contains(r.Also, step.ID) {
+			r.note(step, outcomeDone, "")
+		} else {
+			r.note(step, outcomeWaits, "the key that created it was revoked after the deletion")
+		}
 	}
 	for _, name := range missing {
 		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeSkipped, "the region no longer has this role or plan")

@@ -34,3 +34,19 @@ func TestRecover_undoDeletesAUserWithTheDataTheyHad(t *testing.T) {
 		t.Errorf("the deleted user is %+v", deleted)
 	}
 }
+
+func TestDelete_keyOfACreatorRevokedSinceReturnsOnlyIfChosen(t *testing.T) {
+	for _, chosen := range [][]string{nil, {"child"}} {
+		w := newWorld(t)
+		fields := directory.KeyFields{Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().At() + directory.DeletedLife}
+		w.Must("", &command.CreateKey{ID: "parent", Hash: directory.Hash{8}, KeyFields: fields})
+		fields.Creators = []string{"operator", "key:parent"}
+		w.Must(acme, &command.CreateKey{ID: "child", Hash: directory.Hash{9}, KeyFields: fields})
+		w.delete()
+		w.Must("", &command.DeleteKey{ID: "parent"})
+		done := w.restore(api.Recovery{Also: chosen})
+		if _, back := w.view().Key(acme, "child"); back != (chosen != nil) || len(waiting(done)) != 1-len(chosen) {
+			t.Errorf("with also %q, the key is back: %t; steps: %+v", chosen, back, done.Steps)
+		}
+	}
+}
