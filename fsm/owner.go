@@ -45,10 +45,13 @@ func (tx *applying) touchesOwner(before, after *state.Organization) *directory.E
 	if user := tx.signInOf; user != nil && (user.Source == directory.SourceRoot || before.Standing(user.ID, tx.now).Owner) {
 		return ownerRefusal(user.ID)
 	}
+	// A deletion at the limit evicts the oldest deleted user. The caller did not choose that, and a refusal would block all deletions.
+	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
 	for _, id := range touchedUsers(before, after) {
 		was, is := before.Standing(id, tx.now), after.Standing(id, tx.now)
 		switch {
 		case !was.Owner && !is.Owner:
+		case atLimit && was.Deleted && is.User == nil:
 		case was.Owner != is.Owner && is.User != nil:
 			return directory.Errorf(directory.KindForbidden, "role", "only an owner may say who is an owner")
 		case was != is || !slices.Equal(rolesGiven(before, was.User), rolesGiven(after, is.User)):

@@ -57,6 +57,63 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 	}
 }
 
+// Whatever a rule writes is gone after a rollback, and what earlier entries of the batch wrote stays.
+func TestRollBack_leavesNoTrace(t *testing.T) {
+	for seed := range uint64(3) {
+		plain, disturbed, w := newFSM(t), newFSM(t), newWorld(seed)
+		w.level = command.MaxLevel
+		for i := range 300 {
+			data, commands := w.entry(plain.View())
+			for _, c := range commands {
+				checkpoint := disturbed.state.Publish()
+				table[c.Payload.Kind()](newApplying(disturbed.state, &c), c.Payload)
+				disturbed.state.RollBack(checkpoint)
+			}
+			want := apply(t, plain, uint64(i+1), data)
+			if got, err := disturbed.applyEntry(data); err != nil || !sameResults(got, want) {
+				t.Fatalf("seed %d, entry %d: results %+v, %v; want %+v", seed, i, got, err, want)
+			}
+		}
+		view := disturbed.state.Publish()
+		if err := view.Check(); err != nil || view.Digest() != plain.View().Digest() {
+			t.Errorf("seed %d: the ledger differs after rollbacks: %v", seed, err)
+		}
+	}
+}
+
+func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T) {
+	l := newLedger(t)
+	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.acme(2)
+	for i := range 2 {
+		l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})
+		l.do("acme", &command.DeleteUser{ID: userID(i)})
+	}
+	var batch []command.Command
+	for i := 2; i < directory.MaxDeletedUsers; i++ {
+		batch = append(batch, l.command("acme", createUserCommand(i)), l.command("acme", &command.DeleteUser{ID: userID(i)}))
+		if len(batch) == 200 || i == directory.MaxDeletedUsers-1 {
+			l.send(batch...)
+			batch = nil
+		}
+	}
+	protected := func(p command.Payload) error {
+		c := l.command("acme", p)
+		c.ProtectOwners = true
+		return l.send(c)[0].Err()
+	}
+	l.do("acme", createUserCommand(directory.MaxDeletedUsers))
+	if err := protected(&command.DeleteUser{ID: userID(directory.MaxDeletedUsers)}); err != nil {
+		t.Errorf("deleting a member: %v", err)
+	}
+	if _, kept := l.organization("acme").DeletedUser(userID(0)); kept {
+		t.Error("the oldest deleted user was not evicted")
+	}
+	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {
+		t.Errorf("erasing the oldest deleted user, an owner: %v", err)
+	}
+}
+
 // An administrator may choose everything except what makes owners and the default role. Spelling out a default changes nothing.
 func TestSameOwnerRules(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
