@@ -37,8 +37,8 @@ func TestConsole_revokingAKeyAsksAboutThoseItCreated(t *testing.T) {
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
 		id, child := e.keyWithChild()
 		// The script confirms the button by itself, which must not skip the list.
-		page := e.send("/keys", url.Values{"do": {"revoke"}, "id": {id}, "sure": {"true"}})
-		if !strings.Contains(page.body, "Offspring") || !strings.Contains(page.body, `value="`+button+`"`) {
+		page := e.send("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
+		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") || !strings.Contains(page.body, `value="`+button+`"`) {
 			t.Fatalf("the question is\n%s", page.body)
 		}
 		e.send("/keys", url.Values{"do": {button}, "id": {id}, "sure": {"true"}})

@@ -24,12 +24,13 @@ var regionKeyPages = []Page{
 	}},
 }
 
-var lostKey = question{Title: "Revoke the key?", Text: "Programs that use it lose access at once.", Button: "Revoke"}
+var lostKey = question{Title: "Revoke the key “%s”?", Text: "Programs that use it lose access at once.", Button: "Revoke"}
 
 // keyToRevoke is what revoke-key shows.
 type keyToRevoke struct {
 	api.KeyDescendants
-	ID string
+	ID, Name string
+	OfRegion bool // Its descendants may belong to any organization.
 }
 
 // askToRevoke revokes a key after a confirmation. If the key has created others, it lists them and asks whether to revoke them too.
@@ -41,7 +42,7 @@ func askToRevoke(list api.Operation[api.None, api.KeyDescendants], revoke api.Op
 		case err != nil:
 			return Done{}, err
 		case len(created.Descendants) > 0:
-			return Done{File: "revoke-key", Once: keyToRevoke{created, id}}, nil
+			return Done{File: "revoke-key", Once: keyToRevoke{created, id, v.Form.Get("name"), v.Organization.ID == ""}}, nil
 		}
 		return sure(lostKey, revokeKey(revoke, false))(v)
 	}
