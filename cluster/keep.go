@@ -143,6 +143,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, caughtUpBy time.Time) 
 	if ctx.Err() != nil { // The voters are silent because the request has ended.
 		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
 	}
+	var down []string
 	for _, member := range members {
 		switch {
 		case !slices.Contains(poll.Silent(), member.ID):
@@ -150,11 +151,13 @@ func (n *Node) demoteNext(ctx context.Context, s subject, caughtUpBy time.Time) 
 			// It would get its vote back without being compared, and could outvote this node later.
 			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
 				"otherwise start it, or remove it", member.Node)
-		case member.State == directory.MemberUp && (!poll.CanDemote() || time.Now().Before(caughtUpBy)):
+		case member.State != directory.MemberUp:
+			down = append(down, member.ID)
+		case !poll.CanDemote() || time.Now().Before(caughtUpBy):
 			return waitFor(ctx, member.Node) // It is copying this node's log, and the majority may need it.
 		}
 	}
-	demoted := raft.ServerID(poll.NextDemotion())
+	demoted := raft.ServerID(poll.NextDemotion(down))
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
 		return unavailable(err, "%s could not be demoted; try again", peer.NodeName(demoted))
 	}

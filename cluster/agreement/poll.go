@@ -81,13 +81,14 @@ func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.Silent()) >= majority
 // Inconclusive, and the node must be a voter.
 //
 // A voter that differs goes first, as long as the responding voters remain a majority that can commit the change. A silent voter
-// goes only otherwise, because its removal could give the majority to another checksum.
-func (p Poll) NextDemotion() string {
+// goes only otherwise, because its removal could give the majority to another checksum. Of the silent voters, one that is
+// down goes before one that is only slow.
+func (p Poll) NextDemotion(down []string) string {
 	silent := p.Silent()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differs(v) })
 	responding := len(p.Votes) - len(silent)
 	if len(differing) == 0 || responding-1 < majority(len(p.Votes)-1) {
-		return silent[0]
+		return silent[max(0, slices.IndexFunc(silent, func(voter string) bool { return slices.Contains(down, voter) }))]
 	}
 	return slices.MaxFunc(differing, func(a, b Vote) int { return p.count(a.Sum) - p.count(b.Sum) }).Voter
 }

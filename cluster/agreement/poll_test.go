@@ -43,11 +43,18 @@ func TestPoll_demotionsNeverOutvoteTheKeptNodeOrLoseTheQuorum(t *testing.T) {
 			continue
 		}
 		for p.Verdict() != Confirmed {
-			had, demoted := hasQuorum(p), p.NextDemotion()
+			had, demoted := hasQuorum(p), p.NextDemotion(nil)
 			p.Votes = slices.DeleteFunc(p.Votes, func(v Vote) bool { return v.Voter == demoted })
 			if p.Verdict() == Outvoted || had && !hasQuorum(p) || p.count(p.Own) != pollOf(voters).count(p.Own) {
 				t.Fatalf("%q: voter %s is demoted, which leaves %v", voters, demoted, p.Votes)
 			}
 		}
+	}
+}
+
+func TestNextDemotion_prefersAVoterThatIsDown(t *testing.T) {
+	p := Poll{Votes: []Vote{{Voter: "own", Known: true}, {Voter: "same", Known: true}, {Voter: "slow"}, {Voter: "down"}}}
+	if got := p.NextDemotion([]string{"down"}); got != "down" {
+		t.Errorf("voter %s is demoted", got)
 	}
 }
