@@ -60,3 +60,29 @@ func (p *Part) sameRow(user *directory.User, a *arrival) bool {
 		ledger.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
 		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.linked(user, account) })
 }
+
+// checkProvider refuses a new, active person with the name or address of a user whom the identity provider deleted or deactivated. The
+// row's ids prove nothing: the file may be older than the provider's ids.
+func (p *Part) checkProvider(a *arrival) error {
+	o := p.now()
+	for _, name := range []string{a.UserNameKey, a.email()} {
+		if name == "" || !a.Active {
+			continue
+		}
+		if p.deprovisioned[name] {
+			return refuse("the identity provider deleted somebody with this name or address: let it create the person again")
+		}
+		users := slices.Collect(o.UsersByEmail(name))
+		if user, ok := o.UserByName(name); ok {
+			users = append(users, user)
+		}
+		for _, user := range users {
+			// The files themselves may have an inactive user and an active one with the same address.
+			_, imported := o.Imported(user.ID)
+			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
+				return refuse("the identity provider deactivated %s, who has this address: activate them there", user.UserName)
+			}
+		}
+	}
+	return nil
+}

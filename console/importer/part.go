@@ -29,6 +29,8 @@ type Part struct {
 	begun   bool            // the identity provider already provisions here, so files may be out of date
 	teams   []team          // by their position in the request
 	deleted map[string]bool // the names and addresses of deleted users
+
+	deprovisioned map[string]bool // the same, of users whom the identity provider managed
 }
 
 // Take imports the rows of a request, and fills in their outcomes.
@@ -37,8 +39,12 @@ func (p *Part) Take(ctx context.Context, in *api.ImportPart, out *api.ImportOutc
 	for token := range p.now().Tokens() {
 		p.begun = p.begun || token.LastUsed != 0
 	}
+	p.deprovisioned = make(map[string]bool)
 	for deleted := range p.now().DeletedUsers() {
 		p.deleted[deleted.User.UserNameKey], p.deleted[deleted.User.Email()] = true, true
+		if deleted.User.Source == directory.SourceSCIM {
+			p.deprovisioned[deleted.User.UserNameKey], p.deprovisioned[deleted.User.Email()] = true, true
+		}
 	}
 	out.Teams, out.People = make([]api.ImportOutcome, len(in.Teams)), make([]api.ImportOutcome, len(in.People))
 	for i := range in.Teams {

@@ -81,12 +81,17 @@ func (p *Part) find(a *arrival) (*directory.User, error) {
 			return nil, refuse("the person was deleted here")
 		}
 	}
+	// This precedes the match by address: a new holder of the address must not get the erased person's roles.
 	if p.Draft.view.ErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID, append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
-		return nil, refuse("somebody with this id or address was deleted here, and erased; if this is another person, invite them")
+		return nil, refuse("somebody with this id or address was deleted here, and erased; if this is another person, invite them, " +
+			"and give them the row's id as reference id")
 	}
 	user, err := p.byAddress(a)
-	if user == nil || err != nil {
+	if err != nil {
 		return nil, err
+	}
+	if user == nil {
+		return nil, p.checkProvider(a)
 	}
 	return user, p.mayMatch(user, a)
 }

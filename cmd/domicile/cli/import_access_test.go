@@ -259,3 +259,26 @@ func TestMove_namesPeopleWhoWereImportedTwice(t *testing.T) {
 		t.Errorf("the address counts as verified after the move: %s", text)
 	}
 }
+
+func TestImport_newSCIMIDBringsNobodyBack(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	var token api.CreatedScimToken
+	s.json(&token, "token", "create", "acme")
+	provider := identityProvider{s, token.SCIMBase, string(token.Token)}
+	provider.call(201, "POST", "/Users", `{"userName":"ann","emails":[{"value":"ann@acme.example"}]}`)
+	provider.call(204, "DELETE", "/Users/"+s.user("acme", "ann").ID, "")
+	provider.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@acme.example"}]}`)
+	s.run("token", "revoke", "acme", token.ID) // Without a used token, the import accepts SCIM users again.
+	report := s.imports(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
+1,ann,,true
+2,lee,ann@acme.example,true
+3,ray,bob@acme.example,true
+4,bob@acme.example,,true
+5,cy-left,cy@acme.example,false
+6,cy-returned,cy@acme.example,true
+`), "--organization", "acme")
+	report.want(t, "people", map[string]int{"created": 2, "refused": 4})
+	report.says(t, "t.csv:3", "the identity provider deleted")
+	report.says(t, "t.csv:4", "the identity provider deactivated bob")
+}
