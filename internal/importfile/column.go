@@ -191,8 +191,8 @@ func (p *Plan) survey(t *table, r *csv.Reader) error {
 	for i, c := range columns {
 		t.escaped[i] = escaped(i) && (everywhere || c.varied)
 		if c.restricted != "" && c.first != "" {
-			errs = append(errs, fmt.Errorf(`the column %q looks like an account's state (%s), and is not read: map it with --column "active=%[1]s", `+
-				`or in the same way to disabled, deleted or email_verified, or skip it with --column "%[1]s="`, t.header[i], c.restricted))
+			errs = append(errs, fmt.Errorf(`the column %q looks like an account's state (%s), and is not read: map it with --column "%s=%[1]s", `+
+				`or to another of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, likelyField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)

@@ -186,3 +186,12 @@ func TestRead_otherJSONIsNotSCIM(t *testing.T) {
 		t.Errorf("%s\n%s", requests(p), findings)
 	}
 }
+
+func TestTable_suggestedMappingKeepsTheMeaning(t *testing.T) {
+	for column, field := range map[string]string{"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified"} {
+		_, err := tryRead(acme, "email,"+column+"\na@a.example,0\nb@a.example,1\n")
+		if want := fmt.Sprintf(`map it with --column "%s=%s"`, field, column); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}

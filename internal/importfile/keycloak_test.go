@@ -133,3 +133,11 @@ func TestKeycloak_providerOnlySurvives(t *testing.T) {
 		t.Error(requests(p))
 	}
 }
+
+func TestKeycloak_tableDoesNotActivateADisabledUser(t *testing.T) {
+	p := read(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
+		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
+	if people := p.Organizations[0].People; len(people) != 1 || !strings.Contains(string(people[0].Resource), `"active":false`) {
+		t.Errorf("the requests are %s", requests(p))
+	}
+}

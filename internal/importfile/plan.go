@@ -276,7 +276,10 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		case differ(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
 			return nil, fmt.Errorf("%s has the same id and another address", other.Where)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
-			return nil, fmt.Errorf("%s is the same person, and only one of the two is active", other.Where)
+			if next.inactive { // Refusing this row must not drop its restriction.
+				other.Resource, other.inactive = next.Resource, true
+			}
+			return nil, fmt.Errorf("%s is the same person, and only one of the two is active: a new person is imported as inactive", other.Where)
 		default:
 			same = other
 		}

@@ -157,3 +157,14 @@ func stateTest(header string) func(cell string) bool {
 	}
 	return func(cell string) bool { return slices.Contains(inactiveWords, keyword(cell)) }
 }
+
+// likelyField returns the field to suggest for a column that is not read. The wrong one would invert its values.
+func likelyField(header string) string {
+	switch header = plain(header); {
+	case denying.MatchString(header) && !negated.MatchString(header):
+		return "disabled"
+	case strings.Contains(header, "verif") || strings.Contains(header, "confirm"):
+		return "email_verified"
+	}
+	return "active"
+}
