@@ -71,8 +71,12 @@ func (s *Service) Verify(ctx context.Context, session string) (identity Identity
 	if phone.Number != "" {
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
+	email := who.User.Email()
+	if who.User.EmailUnverified { // No header says whether the address is verified, and it may be a stranger's claim.
+		email = ""
+	}
 	return Identity{
-		User: string(who.User.ID), Email: url.PathEscape(who.User.Email()), Name: url.PathEscape(name),
+		User: string(who.User.ID), Email: url.PathEscape(email), Name: url.PathEscape(name),
 		Organization: string(who.Organization.ID), Role: string(access.Role), Teams: teamIDs(&access),
 		Session: string(who.Session.ID), Phone: phone.Number, PhoneVerified: verified,
 	}, nil

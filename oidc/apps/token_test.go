@@ -93,6 +93,13 @@ func TestToken_claims(t *testing.T) {
 	if claims := idToken(h.signIn("claimed", time.Time{}), "openid email"); claims["email_verified"] != false {
 		t.Errorf("an address that was imported as unverified: %v", claims)
 	}
+	claimed := h.signIn("claimed", time.Time{})
+	if info, err := h.Userinfo(t.Context(), h.tokens(claimed).Access.Reveal()); err != nil || info.EmailVerified == nil || *info.EmailVerified {
+		t.Errorf("userinfo of an unverified address: %+v, %v", info, err)
+	}
+	if identity, err := h.Verify(t.Context(), claimed); err != nil || identity.User != "claimed" || identity.Email != "" {
+		t.Errorf("a proxy gets an unverified address: %+v, %v", identity, err)
+	}
 	if claims := idToken(h.local("root@acme.example"), "openid"); claims["organization_role"] != "owner" || claims["sub"] != "root" {
 		t.Errorf("the root user: %v", claims)
 	}

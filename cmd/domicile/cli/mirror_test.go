@@ -26,7 +26,7 @@ func TestMirror(t *testing.T) {
 	for name, story := range map[string]func(*saas){
 		"changes": mirrorChanges, "attributes": mirrorAttributes, "foreign_keys": mirrorForeignKeys, "whole_states": mirrorWholeStates,
 		"outages": mirrorOutages, "one_organization": mirrorOneOrganization, "moves": mirrorMoves, "refusals": mirrorRefusals,
-		"texts": mirrorTexts, "status": mirrorStatus, "manual": mirrorManual, "withheld_without_a_key": mirrorDropsWhatWasWithheldWithoutAKey,
+		"unverified": mirrorUnverified, "texts": mirrorTexts, "status": mirrorStatus, "manual": mirrorManual, "withheld_without_a_key": mirrorDropsWhatWasWithheldWithoutAKey,
 	} {
 		t.Run(name, func(t *testing.T) { story(newSaaS(t, server, name)) })
 	}
@@ -91,6 +91,18 @@ func mirrorChanges(s *saas) {
 	s.run("org", "delete", "acme", "--yes")
 	s.follows()
 	s.has(rowsOfAcme, "0")
+}
+
+func mirrorUnverified(s *saas) {
+	const verified = "SELECT user_name, email_verified FROM domicile.people ORDER BY 1"
+	file := writeFile(s.t, "t.csv", "id,email,email_verified\n1,ann@acme.example,false\n")
+	s.imports(0, file, "--organization", "acme")
+	s.catchUp()
+	s.has(verified, "ann@acme.example f")
+	s.imports(0, file, "--organization", "acme", "--trust-emails")
+	s.imports(0, writeFile(s.t, "t.csv", "id,email,email_verified\n2,bob@acme.example,false\n"), "--organization", "acme")
+	s.follows()
+	s.has(verified, "ann@acme.example t; bob@acme.example f")
 }
 
 func mirrorAttributes(s *saas) {

@@ -1,0 +1,36 @@
+package recovery
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
+	for name, change := range map[string]func(*world){
+		"the user is deleted":         func(w *world) { w.Must(acme, &command.DeleteUser{ID: "kim"}) },
+		"the organization is deleted": (*world).delete,
+		"there is no copy":            func(w *world) { w.Must(acme, &command.DeleteOrganization{}) },
+		"the address is changed": func(w *world) {
+			w.Must(acme, &command.MoveUser{ID: "kim", UserFields: person("park", directory.SourceInvited).UserFields})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			kim := person("kim", directory.SourceInvited)
+			kim.EmailUnverified = true
+			w.Must(acme, &command.Import{Steps: []command.Payload{kim}})
+			in := api.Recovery{Backup: w.backup()}
+			change(w)
+			if name == "the address is changed" {
+				in.Also = []string{"kim"}
+			}
+			w.restore(in)
+			if user := w.user("kim"); user.Email() != "kim@acme.example" || !user.EmailUnverified {
+				t.Errorf("the address is %q, unverified: %t", user.Email(), user.EmailUnverified)
+			}
+		})
+	}
+}
