@@ -55,12 +55,22 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 // send sends a part. If the API refuses the whole request, that counts as the refusal of the one row that it is about.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
-	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
+	if out, err = r.post(part); rejectsNewField(err) {
+		out, err = r.postCompatible(part)
+	}
 	if statusOf(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
-		refused := api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{err.Error()}}
-		return api.ImportOutcomes{Organization: refused}, nil
+		return api.ImportOutcomes{Organization: refusedOutcome(err.Error())}, nil
 	}
 	return out, err
+}
+
+func (r *importRun) post(part api.ImportPart) (out api.ImportOutcomes, err error) {
+	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
+	return out, err
+}
+
+func refusedOutcome(why string) api.ImportOutcome {
+	return api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{why}}
 }
 
 // organization sends an organization's data. Its SCIM endpoint comes last, so that the identity provider never sees a partial import.
@@ -71,7 +81,7 @@ func (r *importRun) organization(o *importfile.Organization) error {
 		return err
 	}
 	if r.count("organizations", &o.Source, out.Organization); out.Organization.Outcome == api.ImportRefused {
-		why := api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{"its organization did not come"}}
+		why := refusedOutcome("its organization did not come")
 		for _, person := range o.People {
 			r.count("people", &person.Source, why)
 		}

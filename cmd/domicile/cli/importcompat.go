@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// newImportField matches the fields of an import that a node of v0.13 rejects.
+var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provider_pending|keep_attributes)$`)
+
+const upgradeHint = "import again once all nodes of the region run this release"
+
+// rejectsNewField reports whether an error comes from a node of v0.13.
+func rejectsNewField(err error) bool {
+	refusal, ok := errors.AsType[*apiError](err)
+	return ok && refusal.Status == http.StatusBadRequest && newImportField.MatchString(refusal.Field)
+}
+
+// postCompatible sends a part without the fields that v0.13 rejects. It refuses what would get more access without them.
+func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, error) {
+	if part.Organization.IgnoreNames {
+		part.Organization.IgnoreNames = false
+		if why, err := r.nameMatch(part.Organization); why != "" || err != nil {
+			return api.ImportOutcomes{Organization: refusedOutcome(why)}, err
+		}
+	}
+	people := part.People
+	part.People = nil
+	for _, person := range people {
+		if needsUpgrade(person) == "" {
+			// A region with such a node has no unverified addresses, so there are none to verify.
+			person.EmailUnverified, person.KeepAttributes = nil, false
+			part.People = append(part.People, person)
+		}
+	}
+	out, err := r.post(part)
+	if err != nil || len(out.People) != len(part.People) {
+		return out, err
+	}
+	for i, person := range people {
+		if why := needsUpgrade(person); why != "" {
+			out.People = slices.Insert(out.People, i, refusedOutcome(why+": "+upgradeHint))
+		}
+	}
+	return out, nil
+}
+
+// needsUpgrade returns why v0.13 cannot import a person safely, or "".
+func needsUpgrade(person api.ImportPerson) string {
+	switch {
+	case person.EmailUnverified != nil && *person.EmailUnverified:
+		return "the address is unverified, which the region cannot record yet"
+	case person.ProviderPending:
+		return "the person's provider has no connection, and the region would let them sign in with a code by email"
+	}
+	return ""
+}
+
+// nameMatch returns a refusal if the region would select an organization by its name, or if the caller cannot check that.
+func (r *importRun) nameMatch(named api.ImportOrganization) (why string, err error) {
+	out, err := r.post(api.ImportPart{DryRun: true, Organization: named})
+	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {
+		return "", err
+	}
+	var found api.Organization
+	err = r.client.call(r.cmd.Context(), http.MethodGet, api.OrganizationsPath+"/"+out.Organization.ID, nil, &found)
+	switch {
+	case statusOf(err) == http.StatusForbidden:
+		return "the region might match an organization by its name: give the key the right organizations:read, or " + upgradeHint, nil
+	case err != nil:
+		return "", err
+	case slices.Contains([]string{found.ID, found.Slug}, directory.Fold(named.KnownAs)),
+		found.ReferenceID != "" && slices.Contains([]string{named.ReferenceID, named.KnownAs}, found.ReferenceID):
+		return "", nil
+	}
+	return fmt.Sprintf("the region would match organization %s by its name: %s", found.Slug, upgradeHint), nil
+}

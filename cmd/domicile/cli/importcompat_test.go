@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"testing"
+)
+
+// withOldNode returns a shell whose requests are rejected as by v0.13 if they have a field that it does not know.
+func (s *shell) withOldNode() *shell {
+	region, _ := url.Parse(s.url)
+	proxy := httputil.NewSingleHostReverseProxy(region)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		for field, parent := range map[string]string{
+			"ignore_names": "organization", "email_unverified": "people[0]", "provider_pending": "people[0]", "keep_attributes": "people[0]",
+		} {
+			if bytes.Contains(body, []byte(field)) {
+				w.WriteHeader(http.StatusBadRequest)
+				fmt.Fprintf(w, `{"status":400,"detail":"not a member that is known here","field":"%s.%s"}`, parent, field)
+				return
+			}
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		proxy.ServeHTTP(w, r)
+	}))
+	s.t.Cleanup(server.Close)
+	old := *s
+	old.url = server.URL
+	return &old
+}
+
+func TestImport_previousReleaseGetsOnlyHarmlessRows(t *testing.T) {
+	s := newShell(t).withOldNode()
+	s.run("org", "create", "acme")
+	s.run("org", "create", "mallory", "--name", "Globex")
+	s.imports(0, writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).want(t, "people", map[string]int{"created": 1})
+
+	realm := writeFile(t, "realm.json", `{"realm":"saas","identityProviders":[{"alias":"saml","providerId":"saml"}],"users":[
+		{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":false,"enabled":true},
+		{"id":"2","username":"bob","email":"bob@acme.example","emailVerified":true,"enabled":true},
+		{"id":"3","username":"cy","email":"cy@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"saml","userId":"cy"}]},
+		{"id":"4","username":"hank","email":"hank@globex.example","emailVerified":true,"enabled":true}],
+		"organizations":[{"id":"o1","alias":"acme","members":[{"username":"ann"},{"username":"bob"},{"username":"cy"}]},
+			{"id":"o2","alias":"globex","members":[{"username":"hank"}]},{"id":"o3","alias":"beta"}]}`)
+	report := s.imports(1, realm)
+	report.want(t, "people", map[string]int{"created": 1, "refused": 3})
+	report.want(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
+	report.says(t, "realm.json:#1", "the address is unverified")
+	report.says(t, "realm.json:#3", "a code by email")
+	report.says(t, "realm.json", "organization mallory by its name")
+	s.user("acme", "bob@acme.example")
+	s.imports(1, realm).want(t, "people", map[string]int{"unchanged": 1, "refused": 3})
+}
