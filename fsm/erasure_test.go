@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -240,6 +241,102 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 		if found := l.markers(); len(found) > 0 {
 			t.Errorf("deleted %t: the snapshot has %q", deleted, found)
 		}
+	}
+}
+
+// Identity providers keep sending the id of a manager who was erased long ago.
+func TestErasure_keepsWhyRequestsForOthersFailed(t *testing.T) {
+	const (
+		reason  = `there is no attribute "nickname2"`
+		manager = `{"manager":{"displayName":"Marker Four","value":"ann"}}`
+	)
+	other := directory.SyncRow{Resource: "User", ID: userID(0), Name: "user.0@acme.example", Document: manager}
+	with := func(row directory.SyncRow, detail string) directory.SyncRow {
+		row.Detail = detail
+		return row
+	}
+	for name, c := range map[string]struct {
+		row  directory.SyncRow
+		want string
+	}{
+		"a failed deactivation": {with(other, directory.NotDeactivated+reason), directory.NotDeactivated + reason},
+		"a failed deactivation that quotes the person": {
+			with(other, directory.NotDeactivated+`userName "marker4@acme.example" is taken`), directory.NotDeactivated + directory.Erased,
+		},
+		"a new report": {directory.SyncRow{Resource: "User", Name: "new@acme.example", Document: manager, Detail: reason}, reason},
+		"a group":      {directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: manager, Detail: reason}, reason},
+	} {
+		for _, late := range []bool{false, true} {
+			l := newLedgerAt(t, command.TenthLevel)
+			l.leaveTraces()
+			c.row.At, c.row.Request = l.now, "wanted"
+			if !late {
+				l.logFailures(c.row)
+			}
+			l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+			if late {
+				l.logFailures(c.row)
+			}
+			rows := l.syncLog()
+			row := rows[slices.IndexFunc(rows, func(row *directory.SyncRow) bool { return row.Request == "wanted" })]
+			if row.Name != c.row.Name || row.Detail != c.want {
+				t.Errorf("%s, late %t: name %q and detail %q, want %q and %q", name, late, row.Name, row.Detail, c.row.Name, c.want)
+			}
+			if found := l.markers(); len(found) > 0 {
+				t.Errorf("%s, late %t: the snapshot has %q", name, late, found)
+			}
+		}
+	}
+}
+
+func TestErasure_keepsTheRowsOfNamesakes(t *testing.T) {
+	const name, reason = "John Smith", "title must be a string"
+	l := newLedgerAt(t, command.TenthLevel)
+	for _, id := range []directory.ResourceID{"first", "second"} {
+		l.sync(&command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name)}, "")
+	}
+	l.logFailures(directory.SyncRow{Resource: "User", Name: "third@acme.example", Detail: reason, Document: `{"displayName":"` + name + `"}`})
+	second := l.syncLog()[1]
+	l.do("acme", &command.DeleteUser{ID: "first", Erase: true})
+	rows := l.syncLog()
+	if third := rows[0]; third.Name != "third@acme.example" || third.Detail != reason {
+		t.Errorf("the failure to create a namesake is now %+v", third)
+	}
+	if !reflect.DeepEqual(rows[1], second) || second.Document == "" {
+		t.Errorf("the row of a namesake is %+v, want %+v", rows[1], second)
+	}
+}
+
+// A node that has restarted indexes the sync log anew, and dry runs and commands that are rolled back index a copy of it.
+func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
+	l := newLedgerAt(t, command.TenthLevel)
+	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
+	l.leaveTraces()
+	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceInvited})
+	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
+	erase := l.command("acme", &command.DeleteUser{ID: "ann", Erase: true})
+	view, traces := l.fsm.View(), l.syncLog()
+	if result, _ := DryRun(view, erase); result.Error != nil {
+		t.Fatal(result.Error)
+	}
+	erase.ProtectOwners = true
+	if result := l.send(erase)[0]; result.Error == nil || result.Error.Kind != directory.KindForbidden {
+		t.Fatalf("erasing an owner: %v", result.Error)
+	}
+	if err := errors.Join(view.Check(), l.fsm.View().Check()); err != nil || !reflect.DeepEqual(l.syncLog(), traces) || l.fsm.View().Erased("acme", "ann") {
+		t.Fatalf("an erasure that did not happen has left changes: %v", err)
+	}
+
+	restarted := *l
+	restarted.fsm = reborn(t, l.fsm)
+	for _, l := range []*ledger{l, &restarted} {
+		l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+		if found := l.markers(); len(found) > 0 {
+			t.Errorf("the snapshot has %q", found)
+		}
+	}
+	if l.fsm.View().Digest() != restarted.fsm.View().Digest() {
+		t.Error("the node that has restarted has other data")
 	}
 }
 

@@ -97,21 +97,30 @@ func appendValues(keys []string, text string) []string {
 
 func endsAddress(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
 
-// DropContents removes all that the row quotes from its request, except for the resource's id and name. A failed deactivation keeps
-// its mark, because that user still has access.
-func (r *SyncRow) DropContents() {
+// DropRequest removes the row's copy of the request and of the resource.
+func (r *SyncRow) DropRequest() {
 	r.Document, r.Operations, r.LeftOut = "", "", nil
+}
+
+// DropMention removes an erased person's value from a row about something else. Owners still need to know why a request failed, so the
+// detail stays unless it quotes the value.
+func (r *SyncRow) DropMention(key string) {
+	r.DropRequest()
 	switch {
+	case !slices.Contains(appendValues(nil, r.Detail), key):
 	case r.FailedDeactivation():
 		r.Detail = NotDeactivated + Erased
-	case r.Detail != "":
+	default:
 		r.Detail = Erased
 	}
 }
 
-// Anonymize is DropContents for a row whose resource is an erased person.
+// Anonymize removes all values but the id from a row about an erased person.
 func (r *SyncRow) Anonymize() {
-	r.DropContents()
+	r.DropRequest()
+	if r.Detail != "" {
+		r.Detail = Erased
+	}
 	if r.Name != "" {
 		r.Name = Erased
 	}

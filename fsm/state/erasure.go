@@ -19,9 +19,10 @@ type erasure struct {
 
 // personName is a value that identifies a person, or did.
 type personName struct {
-	text   string
-	login  bool           // It is a user name or an address.
-	before directory.Time // Records from this time on may mean somebody else, who has the same value.
+	text    string
+	login   bool           // It is a user name or an address.
+	display bool           // It is only a display name, which does not tell two people apart.
+	before  directory.Time // Records from this time on may mean somebody else, who has the same value.
 }
 
 // unshared is personName.before for a value that nobody else has.
@@ -53,32 +54,32 @@ func (s *State) newErasure(o *Organization, user, heir *directory.User) *erasure
 		return e
 	}
 	for _, name := range append(slices.Clone(user.Emails), user.UserName, user.UserNameKey) {
-		e.addName(name, true, heir)
+		e.addName(personName{text: name, login: true}, heir)
 	}
 	if !e.complete() {
 		return e
 	}
 	for former := range o.formerNamesOf(user.ID) {
-		e.addName(former.Name, !former.External, heir)
+		e.addName(personName{text: former.Name, login: !former.External}, heir)
 	}
 	// Former names are recorded from level 10 on. Earlier ones are known only to the logs.
 	for _, name := range slices.Concat(o.audit.namesOf(user.ID), o.sync.namesOf(user.ID)) {
-		e.addName(name, true, heir)
-		e.addName(directory.LowerASCII(name), true, heir)
+		e.addName(personName{text: name, login: true}, heir)
+		e.addName(personName{text: directory.LowerASCII(name), login: true}, heir)
 	}
-	e.addName(user.ExternalID, false, heir)
-	e.addName(user.DisplayName, false, heir)
+	e.addName(personName{text: user.ExternalID}, heir)
+	e.addName(personName{text: user.DisplayName, display: true}, heir)
 	return e
 }
 
 // complete reports whether the rules of level 10 apply. Earlier levels erase less, and must keep doing so.
 func (e *erasure) complete() bool { return e.state.level >= wire.TenthLevel }
 
-func (e *erasure) addName(text string, login bool, heir *directory.User) {
+func (e *erasure) addName(name personName, heir *directory.User) {
+	o, text := e.organization, name.text
 	if text == "" || slices.ContainsFunc(e.names, func(n personName) bool { return n.text == text }) {
 		return
 	}
-	o, name := e.organization, personName{text: text, login: login}
 	if !e.complete() {
 		if o.addressTakenSince(text) == unshared {
 			name.before = unshared

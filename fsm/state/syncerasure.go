@@ -99,7 +99,7 @@ func (l *syncLog) usersWhere(wanted func(directory.ResourceID) bool) (users []di
 	return users
 }
 
-// forgetSyncRows anonymizes the rows about a person, and drops the contents of other rows that mention them. It needs the
+// forgetSyncRows anonymizes the rows about a person, and drops the requests of other rows that mention them. It needs the
 // person's SCIM id, so the sync log comes before Imports among the parts.
 func forgetSyncRows(e *erasure) {
 	if !e.complete() {
@@ -108,6 +108,7 @@ func forgetSyncRows(e *erasure) {
 	l, id := &e.organization.sync, string(e.user.ID)
 	ids := []personName{{text: id, before: unshared}, {text: e.organization.SCIMID(e.user.ID), before: unshared}}
 	for _, name := range slices.Concat(slices.Compact(ids), e.names) {
+		key := directory.SearchKey(name.text)
 		for _, stored := range l.mentioning(name.text) {
 			row := l.show(stored)
 			switch about := e.syncUser(row); {
@@ -117,10 +118,12 @@ func forgetSyncRows(e *erasure) {
 			case !e.covers(name, row.At, about):
 				continue
 			case about != "" || row.Resource == "Group":
-				row.DropContents()
-			default: // The request never came as far as a user, such as a failed POST or a search.
+				row.DropMention(key)
+			case (name.display || name.text == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
+				row.DropMention(key) // The request is for another user name, such as that of a namesake or of somebody who reports to the person.
+			default: // The request did not reach a user, such as a failed POST or a search.
 				row.Anonymize()
-				if directory.SearchKey(string(row.ID)) == directory.SearchKey(name.text) && name.text != id {
+				if directory.SearchKey(string(row.ID)) == key && name.text != id {
 					row.ID = directory.Erased
 				}
 			}
@@ -171,11 +174,11 @@ func (s *State) RedactErased(o *Organization, row *directory.SyncRow) {
 	}
 	for _, key := range row.Mentions() {
 		switch {
-		case isErased(directory.ResourceID(key)):
-			row.DropContents()
+		case isErased(directory.ResourceID(key)): // The id may stay, but a request can have the person's name next to it.
+			row.DropRequest()
 		case row.Changed || !s.NameErasedSince(o, key, row.At):
-		case row.Resource == "Group":
-			row.DropContents()
+		case row.Resource == "Group" || o.Taken(row.ID) && directory.SearchKey(row.Name) != key:
+			row.DropMention(key)
 		default:
 			row.Anonymize()
 			if directory.SearchKey(string(row.ID)) == key {
