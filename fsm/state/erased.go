@@ -131,9 +131,16 @@ func (s *State) DropErasures(org directory.OrganizationID) {
 
 // DropErasuresOfPresent removes records from before level 10 that name a user whom an organization has. They stem from a test copy.
 func (s *State) DropErasuresOfPresent(o *Organization) {
-	for _, row := range slices.Collect(s.erasuresOf("")) {
-		if o.Taken(row.User) {
+	drop := func(user *directory.User) {
+		if row, ok := erased.get(s, &directory.ErasedUser{User: user.ID}); ok {
 			erased.Delete(s, row)
 		}
+	}
+	// The records are those of the whole region, so walking them for each organization would take quadratic time.
+	for user := range o.AllUsers() {
+		drop(user)
+	}
+	for deleted := range o.DeletedUsers() {
+		drop(deleted.User)
 	}
 }
