@@ -403,7 +403,7 @@ func TestErasure_isCompletedByTheUpgrade(t *testing.T) {
 		l.logRefusal("marker1@acme.example", l.now)
 		l.sync(&command.ReplaceUser{ID: "ann", UserFields: personFields("marker2@acme.example", "marker", "Marker")}, "")
 		l.logFailures(directory.SyncRow{Resource: "User", Name: "marker2@acme.example", Document: `{"title":"marker"}`})
-		l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+		l.noted(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 		if len(l.markers()) == 0 {
 			t.Fatal("the rules of level 9 have changed")
 		}
@@ -413,6 +413,26 @@ func TestErasure_isCompletedByTheUpgrade(t *testing.T) {
 		}
 		if view := l.fsm.View(); !view.ErasedIdentity("acme", "", "", "marker2@acme.example") || !view.Erased("acme", "ann") || view.Erased("other", "ann") {
 			t.Errorf("%s: the erasure is not remembered for exactly this organization", name)
+		}
+	}
+}
+
+func TestErasure_completedByTheUpgradeLetsImportsAddExpiredInvitations(t *testing.T) {
+	l := newLedgerAt(t, command.NinthLevel)
+	l.sync(&command.CreateUser{
+		ID: "invited", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker"),
+		Invitation: command.Invitation{Expires: l.now + oneDay},
+	}, "")
+	l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker2@acme.example", "", "Marker")}, "")
+	l.noted(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncDelete})
+	l.now += oneDay
+	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	if found := l.markers(); len(found) > 0 {
+		t.Errorf("the snapshot has %q", found)
+	}
+	for address, want := range map[string]bool{"marker1@acme.example": false, "marker2@acme.example": true} {
+		if got := l.fsm.View().ErasedIdentity("acme", "", "", address); got != want {
+			t.Errorf("an import refuses %s: %t, want %t", address, got, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -147,18 +148,24 @@ func (o *Organization) hasName(user *directory.User, text string) bool {
 
 // CompleteErasures removes what erasures before level 10 left in the logs of an organization, as far as the logs still tell whose it is.
 func (s *State) CompleteErasures(o *Organization) {
-	ids := o.sync.usersWhere(func(id directory.ResourceID) bool { return !o.Taken(id) })
-	for row := range o.audit.rows.All() {
-		if id := directory.ResourceID(row.Subject); (row.Event == "user.erased" || row.Event == "user.deleted") && !o.Taken(id) {
-			ids = append(ids, id)
+	deleted := make(map[directory.ResourceID]bool) // It is false for somebody whose invitation merely ended.
+	for row := range o.sync.rows.All() {
+		if id, method := row.changedUser(), row.common.Method; id != "" && !o.Taken(id) {
+			deleted[id] = deleted[id] || method == directory.SyncDelete || method == directory.SyncErase
 		}
 	}
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
+	for row := range o.audit.rows.All() {
+		if id := directory.ResourceID(row.Subject); (row.Event == "user.erased" || row.Event == "user.deleted") && !o.Taken(id) {
+			deleted[id] = true
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(deleted)) {
 		e := s.newErasure(o, &directory.User{ID: id}, nil)
 		erased.Delete(s, &directory.ErasedUser{User: id})
 		e.recordID()
-		e.recordIdentifiers()
+		if deleted[id] {
+			e.recordIdentifiers()
+		}
 		forgetSyncRows(e)
 		forgetAuditRows(e)
 		signIns.erase(e)

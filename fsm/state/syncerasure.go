@@ -89,16 +89,6 @@ func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	return slices.Compact(names)
 }
 
-// usersWhere returns the users of whom the log has changes and for whom wanted is true, with repetitions.
-func (l *syncLog) usersWhere(wanted func(directory.ResourceID) bool) (users []directory.ResourceID) {
-	for row := range l.rows.All() {
-		if id := row.changedUser(); id != "" && wanted(id) {
-			users = append(users, id)
-		}
-	}
-	return users
-}
-
 // forgetSyncRows anonymizes the rows about a person, and drops the requests of other rows that mention them. It needs the
 // person's SCIM id, so the sync log comes before Imports among the parts.
 func forgetSyncRows(e *erasure) {
