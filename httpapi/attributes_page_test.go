@@ -37,6 +37,9 @@ func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
 	}
 
 	e.send("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
+	if page := e.open("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") || !strings.Contains(page, `value="`+urn+`:salary"`) {
+		t.Errorf("the page does not offer to withhold the salary alone:\n%s", page)
+	}
 	wantList("title")
 	if got := answerOf[api.User](o, read).Attributes; len(got) != 1 {
 		t.Errorf("a key reads %s, want the salary", got)

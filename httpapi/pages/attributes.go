@@ -10,31 +10,37 @@ import (
 
 var attributePages = []Page{
 	{Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", For: api.Do.ListAttributes, Show: attributes, Acts: map[string]Act{
-		"withhold": withhold(true, "Nobody gets this attribute any more."), "release": withhold(false, "The attribute is not withheld any more."),
+		"withhold": withhold(true, "Nobody gets this attribute any more.", "Nobody gets custom attributes any more."),
+		"release":  withhold(false, "The attribute is not withheld any more.", "Custom attributes are now withheld only if they are chosen individually."),
 	}},
 }
 
 type attributesPage struct {
-	Attributes     []attributeRow
-	CustomWithheld bool
+	Standard, Custom []attributeRow
+	CustomWithheld   bool
 }
 
 type attributeRow struct {
 	api.Attribute
-	AsCustom bool // It is withheld with all custom attributes, and cannot be released alone.
+	Schema, Member string // The two parts of a custom attribute's name.
+	AsCustom       bool   // It is withheld with all custom attributes, and cannot be released alone.
 }
 
 func attributes(v *Visit) (any, error) {
 	all, err := ask(v, api.Do.ListAttributes, api.None{})
 	page := attributesPage{CustomWithheld: slices.Contains(all.Withheld, directory.CustomAttributes)}
 	for _, a := range all.Attributes {
-		page.Attributes = append(page.Attributes, attributeRow{a, page.CustomWithheld && directory.Lists([]string{directory.CustomAttributes}, a.Name)})
+		if i := strings.LastIndexByte(a.Name, ':'); i >= 0 {
+			page.Custom = append(page.Custom, attributeRow{Attribute: a, Schema: a.Name[:i], Member: a.Name[i+1:], AsCustom: page.CustomWithheld})
+		} else {
+			page.Standard = append(page.Standard, attributeRow{Attribute: a})
+		}
 	}
 	return page, err
 }
 
 // withhold adds one name to the organization's list, or removes it. All other entries stay as they are.
-func withhold(wanted bool, said string) Act {
+func withhold(wanted bool, ofOne, ofCustom string) Act {
 	return func(v *Visit) (Done, error) {
 		all, err := ask(v, api.Do.ListAttributes, api.None{})
 		if err != nil {
@@ -51,7 +57,10 @@ func withhold(wanted bool, said string) Act {
 		if err == nil {
 			_, err = ask(v, api.Do.UpdateOrganization, patch)
 		}
-		return Done{Text: said}, err
+		if name == directory.CustomAttributes {
+			return Done{Text: ofCustom}, err
+		}
+		return Done{Text: ofOne}, err
 	}
 }
 
