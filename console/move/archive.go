@@ -59,6 +59,7 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 	fork, o := view.Draft(live)
 	c := &cargo{o: o, index: index{From: destinationOf(s.here()), Made: s.Now().UTC(), Level: view.Level(), Copy: note.Copy}}
 	if note.Copy {
+		c.index.OfCopy = live.IsTestCopy()
 		anonymize(fork, o)
 	} else {
 		move, to := view.Move(o.Record().ID), &note.For.Region

@@ -22,6 +22,20 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	}
 }
 
+func TestCopy_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
+	home, staging, development := newHome(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
+	copyTo := func(from, to *cluster) (api.Arrival, error) {
+		return to.take(envelopes(from.write(api.ArchiveOrder{CopyFor: new(destinationOf(to.here()))})))
+	}
+	must(copyTo(home, staging))
+	home.log.Must(acme, &command.DeleteOrganization{})
+	refused(t, "would prevent restoring it")(copyTo(staging, home))
+	for range 2 { // A deleted copy is no obstacle.
+		must(copyTo(staging, development))
+		development.log.Must(acme, &command.DeleteOrganization{})
+	}
+}
+
 func TestMove_takesErasuresAlong(t *testing.T) {
 	us, eu := newHome(t, 0), newCluster(t, "eu", "two")
 	us.log.Must(acme, &command.EraseUser{ID: "bob"})

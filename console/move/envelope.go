@@ -22,7 +22,8 @@ type index struct {
 	Level   uint64          `json:"level"`  // of the ledger, which decides the formats of records
 	Frozen  uint64          `json:"frozen"` // see directory.Move; 0: the archive is not final
 	Copy    bool            `json:"copy"`
-	Parts   []byte          `json:"parts"` // their ids, in order
+	OfCopy  bool            `json:"of_copy,omitempty"` // the source is a test copy itself
+	Parts   []byte          `json:"parts"`             // their ids, in order
 	Secrets []secret        `json:"secrets"`
 	Tasks   []api.MoveTask  `json:"tasks"`
 }

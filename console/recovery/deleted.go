@@ -156,17 +156,9 @@ func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organ
 	return now, nil
 }
 
-// isTestCopy reports whether an organization is a copy for tests. Such a copy arrives without an audit log, so its arrival is the first row.
-func isTestCopy(o *state.Organization) bool {
-	for row := range o.AuditFrom(0) {
-		return row.Event == "organization.copied"
-	}
-	return false
-}
-
 // sameOrigin refuses the backup of a test copy for its original, and the reverse. The two have the same ids.
 func sameOrigin(then, now *state.Organization) error {
-	if isTestCopy(then) != isTestCopy(now) {
+	if then.IsTestCopy() != now.IsTestCopy() {
 		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other; name a newer backup")
 	}
 	return nil

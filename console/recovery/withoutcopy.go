@@ -23,7 +23,7 @@ type draft struct {
 
 // mayStandIn returns an error unless the tombstone knows who was erased since the backup.
 func mayStandIn(then side, t *directory.Tombstone) error {
-	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && isTestCopy(then.Organization)
+	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
 			"nobody knows who was erased since this backup, so a deleted organization cannot come back from it; name a newer backup")

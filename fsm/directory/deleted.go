@@ -66,6 +66,7 @@ type Tombstone struct {
 	Frozen   uint64 // the copy has at least this seq
 	Detailed bool   // Safeguards is set, and Credentials also has the fingerprints of connections, webhooks, domains and users
 	Safeguards
+	Original bool // the organization was not a test copy
 }
 
 // Safeguards are the settings that restrict access to an organization and its data.

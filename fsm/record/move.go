@@ -60,6 +60,7 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 		f.Bool(&t.SCIMPaused)
 		f.Bool(&t.SingleToken)
 		wire.Texts(f, &t.Withheld)
+		f.Bool(&t.Original)
 	})
 }
 

@@ -77,6 +77,7 @@ func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 // addDetails notes what a restore without a copy needs to tell which parts of a backup are outdated.
 func (s *State) addDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
+	t.Original = !o.IsTestCopy()
 	t.Detailed, t.Safeguards = true, directory.Safeguards{
 		SignIn: org.SignIn, Phone: org.Phone, SCIM: org.SCIM, SCIMPaused: org.SCIMPaused, SingleToken: org.SingleToken,
 	}
