@@ -283,7 +283,7 @@ func raiseLevel(tx *applying, p *command.RaiseLevel) (command.Result, *directory
 		tx.state.BeginFeed(tx.seq)
 	}
 	if reachesTen {
-		tx.completeErasures()
+		tx.dropErasuresOfTestCopies()
 	}
 	return tx.changed(tx.now), nil
 }

@@ -50,7 +50,9 @@ func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) 
 		tx.state.DropErasures(tx.organizationID)
 	}
 	tx.seq = tx.state.Adopt(a)
-	tx.completeErasuresOfArrival(a, p.Why)
+	if p.Why != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
+		tx.state.DropErasuresOfPresent(a.Organization)
+	}
 	tx.state.Reseal(tx.organizationID, p.Secrets)
 	feed.TellArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {

@@ -4,31 +4,15 @@ import (
 	"slices"
 
 	"domicile/fsm/command"
-	"domicile/fsm/directory"
-	"domicile/fsm/state"
 )
 
-// completeErasures brings the erasures of all organizations up to the rules of level 10.
-func (tx *applying) completeErasures() {
-	for _, found := range slices.Collect(tx.state.Organizations()) {
-		o, _ := tx.state.Write(found.Record().ID)
+// dropErasuresOfTestCopies removes the records that erasures in a test copy left before level 10, when they counted for every
+// organization with the same ids.
+func (tx *applying) dropErasuresOfTestCopies() {
+	for _, o := range slices.Collect(tx.state.Organizations()) {
 		if tx.state.Tombstone(o.Record().ID).Arrived != 0 { // A test copy may have been here before.
 			tx.state.DropErasuresOfPresent(o)
 		}
-		tx.state.CompleteErasures(o)
-	}
-}
-
-// completeErasuresOfArrival is completeErasures for an organization that has just arrived.
-func (tx *applying) completeErasuresOfArrival(a *state.Arrival, why directory.ArrivalKind) {
-	if tx.state.Level() < command.TenthLevel {
-		return
-	}
-	if why != directory.ArrivalRestored {
-		tx.state.DropErasuresOfPresent(a.Organization)
-	}
-	if a.Level() < command.TenthLevel {
-		tx.state.CompleteErasures(a.Organization)
 	}
 }
 

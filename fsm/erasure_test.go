@@ -379,61 +379,18 @@ func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
 	}
 }
 
-func TestErasure_isCompletedByTheUpgrade(t *testing.T) {
-	for name, upgrade := range map[string]func(*ledger) *ledger{
-		"in place": func(l *ledger) *ledger {
-			l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-			return l
-		},
-		"by a move": func(l *ledger) *ledger {
-			var archive bytes.Buffer
-			if err := l.fsm.View().Archive(&archive, l.organization("acme"), state.Whole); err != nil {
-				l.Fatal(err)
-			}
-			to, part := newLedger(l.TB), directory.PartIDOf(archive.Bytes())
-			to.now = l.now
-			to.do("", &command.RaiseLevel{Level: command.TenthLevel})
-			to.do("acme", &command.StagePart{ID: part, Content: archive.String()})
-			to.do("acme", &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{part}})
-			return to
-		},
-	} {
-		l := newLedgerAt(t, command.NinthLevel)
-		l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
-		l.logRefusal("marker1@acme.example", l.now)
-		l.sync(&command.ReplaceUser{ID: "ann", UserFields: personFields("marker2@acme.example", "marker", "Marker")}, "")
-		l.logFailures(directory.SyncRow{Resource: "User", Name: "marker2@acme.example", Document: `{"title":"marker"}`})
-		l.noted(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
-		if len(l.markers()) == 0 {
-			t.Fatal("the rules of level 9 have changed")
-		}
-		l = upgrade(l)
-		if found := l.markers(); len(found) > 0 {
-			t.Errorf("%s: the snapshot has %q", name, found)
-		}
-		if view := l.fsm.View(); !view.ErasedIdentity("acme", "", "", "marker2@acme.example") || !view.Erased("acme", "ann") || view.Erased("other", "ann") {
-			t.Errorf("%s: the erasure is not remembered for exactly this organization", name)
-		}
-	}
-}
-
-func TestErasure_completedByTheUpgradeLetsImportsAddExpiredInvitations(t *testing.T) {
+// Stored data opens whole, so the upgrade removes nothing that an earlier erasure has left.
+func TestErasure_beforeTheUpgradeKeepsItsRows(t *testing.T) {
 	l := newLedgerAt(t, command.NinthLevel)
-	l.sync(&command.CreateUser{
-		ID: "invited", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker"),
-		Invitation: command.Invitation{Expires: l.now + oneDay},
-	}, "")
-	l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker2@acme.example", "", "Marker")}, "")
-	l.noted(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncDelete})
-	l.now += oneDay
+	l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
+	l.noted(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
+	before := slices.Collect(l.organization("acme").SyncLog())
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	if found := l.markers(); len(found) > 0 {
-		t.Errorf("the snapshot has %q", found)
+	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.markers()) == 0 || !reflect.DeepEqual(before, after) {
+		t.Error("the upgrade has changed the sync log")
 	}
-	for address, want := range map[string]bool{"marker1@acme.example": false, "marker2@acme.example": true} {
-		if got := l.fsm.View().ErasedIdentity("acme", "", "", address); got != want {
-			t.Errorf("an import refuses %s: %t, want %t", address, got, want)
-		}
+	if !l.fsm.View().Erased("acme", "ann") {
+		t.Error("the erasure is forgotten")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"domicile/console/ledger"
 	"domicile/console/move"
@@ -143,7 +144,9 @@ func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organ
 		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
 	}
 	for _, key := range orphans {
-		step := api.RecoveryStep{Part: "credentials", Change: returns, ID: string(key.ID), Name: key.Name, Widens: true}
+		step := api.RecoveryStep{Part: "credentials", Change: returns, ID: string(key.ID), Name: key.Name, Widens: true, Fields: []api.RecoveryField{
+			{Field: "rights", New: strings.Join(key.Rights, ", ")},
+		}}
 		if slices.Contains(r.Also, step.ID) {
 			r.note(step, outcomeDone, "")
 		} else {

@@ -98,3 +98,8 @@ func (p *planner) endedByProvider() map[string]bool {
 	}
 	return ended
 }
+
+// erasedSinceBackup reports whether a user with an address was erased after the backup.
+func (p *planner) erasedSinceBackup(address string) bool {
+	return p.now.region.NameErasedSince(p.now.Organization, address, p.then.region.At())
+}

@@ -36,6 +36,8 @@ func (p *planner) restoreDeleted(deleted *directory.DeletedUser, ended map[strin
 		s = s.onlyIfChosen("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return ended[address] }):
 		s = s.onlyIfChosen("the identity provider deactivated or deleted a user with this address")
+	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // Nothing tells any more who deleted that user.
+		s = s.onlyIfChosen("a user with this address was erased")
 	}
 	p.take(s)
 }

@@ -50,3 +50,17 @@ func TestDelete_keyOfACreatorRevokedSinceReturnsOnlyIfChosen(t *testing.T) {
 		}
 	}
 }
+
+func TestRecover_invitedUserWhoseAddressWasErasedStaysDeleted(t *testing.T) {
+	w := newWorld(t)
+	name := w.backup()
+	w.Must(acme, &command.DeleteUser{ID: "ann"})
+	provisioned := person("ann", directory.SourceSCIM)
+	provisioned.ID = "provisioned"
+	w.byProvider(provisioned)
+	w.byProvider(&command.DeleteUser{ID: provisioned.ID})
+	w.Must(acme, &command.EraseUser{ID: provisioned.ID})
+	if w.waits(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
+		t.Error("she is back")
+	}
+}

@@ -61,9 +61,6 @@ type Arrival struct {
 	around *State
 }
 
-// Level returns the level of the ledger that wrote the archive.
-func (a *Arrival) Level() uint64 { return a.around.level }
-
 // maxArchiveSeq keeps an archive from using up the seqs of a ledger; above it they would not fit a number in JSON.
 const maxArchiveSeq = 1 << 52
 

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"maps"
 	"math"
 	"slices"
 
@@ -144,31 +143,4 @@ func (o *Organization) hasName(user *directory.User, text string) bool {
 	}
 	key := directory.SearchKey(text)
 	return slices.ContainsFunc(names, func(name string) bool { return directory.SearchKey(name) == key })
-}
-
-// CompleteErasures removes what erasures before level 10 left in the logs of an organization, as far as the logs still tell whose it is.
-func (s *State) CompleteErasures(o *Organization) {
-	deleted := make(map[directory.ResourceID]bool) // It is false for somebody whose invitation merely ended.
-	for row := range o.sync.rows.All() {
-		if id, method := row.changedUser(), row.common.Method; id != "" && !o.Taken(id) {
-			deleted[id] = deleted[id] || method == directory.SyncDelete || method == directory.SyncErase
-		}
-	}
-	for row := range o.audit.rows.All() {
-		if id := directory.ResourceID(row.Subject); (row.Event == "user.erased" || row.Event == "user.deleted") && !o.Taken(id) {
-			deleted[id] = true
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(deleted)) {
-		e := s.newErasure(o, &directory.User{ID: id}, nil)
-		erased.Delete(s, &directory.ErasedUser{User: id})
-		e.recordID()
-		if deleted[id] {
-			e.recordIdentifiers()
-		}
-		forgetSyncRows(e)
-		forgetAuditRows(e)
-		signIns.erase(e)
-		messages.erase(e)
-	}
 }

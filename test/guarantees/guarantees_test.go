@@ -151,11 +151,14 @@ func TestGuarantees(t *testing.T) {
 	}
 	total := &tally{succeeded: map[string]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
+	more := func(n uint64) bool { // A rare operation may need a few more seeds to succeed once.
+		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncovered()) > 0
+	}
 	var taken atomic.Uint64
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for n := taken.Add(1); n <= count || time.Now().Before(end); n = taken.Add(1) {
+			for n := taken.Add(1); more(n); n = taken.Add(1) {
 				seed := first + n - 1
 				steps := sequence(seed)
 				if r := run(t, steps); total.add(r) {
@@ -169,27 +172,38 @@ func TestGuarantees(t *testing.T) {
 	}
 	workers.Wait()
 	t.Logf("%d seeds from %d, %d checked requests", total.runs, first, total.requests)
-	if *onlySeed == 0 && !t.Failed() {
-		checkCoverage(t, total.succeeded)
+	if *onlySeed != 0 {
+		return
+	}
+	for _, operation := range total.uncovered() {
+		t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", operation)
+	}
+	for operation := range total.succeeded {
+		if isListed(operation) {
+			t.Errorf("%s is generated: remove it from notGenerated", operation)
+		}
 	}
 }
 
-// checkCoverage requires every writing operation to have succeeded, unless it is listed with a reason.
-func checkCoverage(t *testing.T, succeeded map[string]int) {
-	listed := map[string]bool{}
-	for _, group := range notGenerated {
-		for _, row := range group.operations {
-			listed[row.ID] = true
-		}
-	}
+// uncovered returns the writing operations that have not succeeded yet, and are not listed with a reason.
+func (y *tally) uncovered() (operations []string) {
+	y.mu.Lock()
+	defer y.mu.Unlock()
 	for _, row := range api.Rows() {
-		switch generated := succeeded[row.ID] > 0; {
-		case generated && listed[row.ID]:
-			t.Errorf("%s is generated: remove it from notGenerated", row.ID)
-		case !generated && !listed[row.ID] && row.Method != http.MethodGet:
-			t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", row.ID)
+		if row.Method != http.MethodGet && y.succeeded[row.ID] == 0 && !isListed(row.ID) {
+			operations = append(operations, row.ID)
 		}
 	}
+	return operations
+}
+
+func isListed(operation string) bool {
+	for _, group := range notGenerated {
+		if slices.ContainsFunc(group.operations, func(row api.Row) bool { return row.ID == operation }) {
+			return true
+		}
+	}
+	return false
 }
 
 // notGenerated lists the writing operations that no step runs.

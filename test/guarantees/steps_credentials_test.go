@@ -55,11 +55,11 @@ var credentialSteps = []stepKind{
 			t.do(do.RevokeSetupLink.Row, nil, link.id)
 		}
 	}},
-	{1, func(t *turn) {
+	{2, func(t *turn) {
 		id := t.do(do.CreateScimClient.Row, object{"name": "Okta", "redirect_uris": []string{t.receiver.URL}}).json().id()
 		t.do(do.ApproveScimClient.Row, nil, id)
 		if t.chance(60) {
-			t.do(do.DeleteScimClient.Row, nil, t.any("client").id())
+			t.do(do.DeleteScimClient.Row, nil, id)
 		}
 	}},
 	{3, func(t *turn) {
@@ -82,7 +82,7 @@ var credentialSteps = []stepKind{
 	{1, func(t *turn) {
 		id := t.any("webhook").id()
 		t.do(do.UpdateWebhook.Row, object{"attributes": pick(t, listedAttributes, []string{}), "paused": t.chance(30)}, id)
-		t.do(do.ReplayWebhook.Row, object{"skip": true}, id)
+		t.doWithQuery(do.ReplayWebhook.Row, "?after=latest", nil, id)
 		t.do(do.TestWebhook.Row, nil, id)
 	}},
 	{3, func(t *turn) {

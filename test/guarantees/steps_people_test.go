@@ -32,11 +32,11 @@ func (t *turn) asPerson() bool {
 var peopleSteps = []stepKind{
 	{7, func(t *turn) {
 		email := t.person().email()
-		t.choosing(email).do(do.InviteUser.Row, object{"email": email, "role": pick(t, roles...), "confirm": t.chance(30), "expires_at": t.expiry()})
-	}},
-	{1, func(t *turn) {
-		t.advance(time.Minute) // An invitation can be sent once a minute.
-		t.do(do.SendInvitation.Row, object{}, t.any("user", isNot("invitation", nil)).id())
+		invitation := object{"email": email, "role": pick(t, roles...), "confirm": t.chance(30), "expires_at": t.expiry()}
+		if invited := t.choosing(email).do(do.InviteUser.Row, invitation); invited.ok() && t.chance(30) {
+			t.advance(time.Minute) // An invitation can be sent once a minute.
+			t.subturn().do(do.SendInvitation.Row, object{}, invited.json().id())
+		}
 	}},
 	{3, func(t *turn) {
 		user := t.unmanaged()

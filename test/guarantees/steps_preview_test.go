@@ -2,6 +2,7 @@ package guarantees
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 
 	"domicile/internal/api"
@@ -40,8 +41,14 @@ func (t *turn) changeRules() {
 	settings := object{"mode": mode, mode: rules, "owner_by_group": t.chance(60)}
 	predicted := t.preview(do.PreviewAccess.Row, settings)
 	before := t.now
-	settings["confirm"], settings["preview"] = "owner", predicted.json()["preview"]
-	if t.do(do.PutAccess.Row, settings).ok() && predicted.ok() {
+	if settings["confirm"] = "owner"; predicted.ok() {
+		settings["preview"] = predicted.json()["preview"]
+	}
+	actual := t.do(do.PutAccess.Row, settings)
+	if actual.ok() != predicted.ok() && (actual.ok() || actual.status == http.StatusForbidden) && t.actor.browser != nil {
+		t.fail(previews, "the preview and the change have different permissions", "%s, then %s", predicted.body, actual.body)
+	}
+	if actual.ok() {
 		t.checkCounts(predicted.json(), before)
 	}
 }

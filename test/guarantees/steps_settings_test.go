@@ -158,7 +158,7 @@ var settingSteps = []stepKind{
 	{1, (*turn).restartDirectorySync},
 	{1, (*turn).changeRegion},
 	{1, func(t *turn) {
-		row := t.listed(address(do.ListSyncLog.Row, t.id)+"?outcome=failed", "rows")
+		row := t.listed(address(do.ListSyncLog.Row, t.id)+"?outcome=failed", "sync_log")
 		t.preview(do.ReplaySyncRow.Row, nil, row.id())
 	}},
 }
