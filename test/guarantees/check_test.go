@@ -55,6 +55,9 @@ func (w *world) check(a *action) {
 		w.fail(availability, "an internal error", "%s", a.response.body)
 	}
 	w.checkResponse(a)
+	if a.target != nil && a.target.deleted {
+		w.sweep() // The organization may be back, with records that expired meanwhile.
+	}
 	var changed []*region
 	for _, r := range w.regions {
 		if seq := r.ledger.FSM.View().Seq(); seq != r.checked {

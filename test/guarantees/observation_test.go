@@ -70,6 +70,9 @@ func (w *world) observe(o *organization) *observation {
 		}
 	}
 	seen.record()["withheld_attributes"] = sorted(seen.record().texts("withheld_attributes"))
+	for _, connection := range seen.resources["connection"] {
+		delete(connection, "name") // It is generated, and numbered by the other connections.
+	}
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
 		access := w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id())

@@ -135,7 +135,7 @@ func (t *turn) deleteOrganization() {
 	if t.actor == operator {
 		t.require(deleted)
 	}
-	t.lossy = full && deleted.ok()
+	t.lossy, t.aged = full && deleted.ok(), false
 }
 
 // restoreDeleted restores a deleted organization. If a copy was saved, nobody may be lost.
@@ -151,7 +151,7 @@ func (t *turn) restoreDeleted() {
 		t.fail(availability, "a deleted organization cannot be restored", "%s", t.slug)
 	}
 	for _, c := range changes(before.facts, t.now.facts) {
-		if onlyUndo && c.kind != "session" {
+		if onlyUndo && !t.aged && c.kind != "session" {
 			t.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
 		}
 	}

@@ -53,6 +53,7 @@ type organization struct {
 	now     *observation
 	deleted bool
 	lossy   bool // it was deleted while no copy could be written
+	aged    bool // days have passed since its last deletion
 
 	credentials []*credential
 	browsers    map[string]*oidctest.Browser // by user id
