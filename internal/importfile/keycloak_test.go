@@ -141,3 +141,12 @@ func TestKeycloak_tableDoesNotActivateADisabledUser(t *testing.T) {
 		t.Errorf("the requests are %s", requests(p))
 	}
 }
+
+func TestKeycloak_disabledUserRestrictsTheRowOfATableAndKeepsItsData(t *testing.T) {
+	p := read(t, acme, "id,email,name\n1,ann@acme.example,Annika\n",
+		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
+	person := p.Organizations[0].People[0]
+	if resource := string(person.Resource); !strings.Contains(resource, `"active":false`) || !strings.Contains(resource, "Annika") || !person.ProviderOnly {
+		t.Errorf("the requests are %s", requests(p))
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -276,9 +277,8 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		case differ(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
 			return nil, fmt.Errorf("%s has the same id and another address", other.Where)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
-			if next.inactive { // Refusing this row must not drop its restriction.
-				other.Resource, other.inactive = next.Resource, true
-			}
+			other.restrict(next) // Refusing this row must not drop its restrictions.
+			other.deactivate()
 			return nil, fmt.Errorf("%s is the same person, and only one of the two is active: a new person is imported as inactive", other.Where)
 		default:
 			same = other
@@ -303,16 +303,34 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 
 // complete adds what another row says of the same person. The restrictions of both rows apply.
 func (p *Person) complete(other *Person) {
-	if p.EmailUnverified == nil || other.unverified() {
+	if p.EmailUnverified == nil {
 		p.EmailUnverified = other.EmailUnverified
 	}
-	p.ProviderOnly, p.ProviderPending = p.ProviderOnly || other.ProviderOnly, p.ProviderPending || other.ProviderPending
+	p.restrict(other)
 	for _, account := range other.Accounts {
 		p.Accounts = appendNew(p.Accounts, account)
 	}
 	for _, place := range other.In {
 		p.In = appendNew(p.In, place)
 	}
+}
+
+// restrict applies the restrictions of another row for the same person.
+func (p *Person) restrict(other *Person) {
+	if other.unverified() {
+		p.EmailUnverified = other.EmailUnverified
+	}
+	p.ProviderOnly, p.ProviderPending = p.ProviderOnly || other.ProviderOnly, p.ProviderPending || other.ProviderPending
+}
+
+// deactivate makes a person inactive, and keeps their other data.
+func (p *Person) deactivate() {
+	attributes := make(map[string]json.RawMessage)
+	_ = json.Unmarshal(p.Resource, &attributes) // The resource was parsed when its row was read.
+	maps.DeleteFunc(attributes, func(name string, _ json.RawMessage) bool { return strings.EqualFold(name, "active") })
+	attributes["active"] = json.RawMessage("false")
+	p.Resource, _ = json.Marshal(attributes)
+	p.inactive = true
 }
 
 func (p *Person) unverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
