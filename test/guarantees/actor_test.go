@@ -72,6 +72,9 @@ func (t *turn) chooseActor(row api.Row) *actor {
 		chosen = t.signedIn("member")
 	case dice < 12:
 		chosen = t.credential("setup link", (*turn).createSetupLink)
+	case dice < 15:
+		const rights = "people:write owners:write"
+		chosen = t.credential("key "+rights, func(t *turn) *credential { return t.createKey(rights) })
 	case dice < 35:
 		right := pick(t, row.Right, row.Right, "people:write")
 		if subject, _, _ := strings.Cut(right, ":"); row.Least != api.Operator && subject != "" {

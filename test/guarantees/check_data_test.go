@@ -88,7 +88,11 @@ func (o *organization) discloses(name string) bool {
 // checkWithheld searches what a recipient got. The value of an attribute begins with its name.
 func (w *world) checkWithheld(o *organization, recipient string, received []byte) {
 	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
-		if !o.deleted && !o.discloses(name) && bytes.Contains(received, []byte(prefix+o.markerPrefix())) {
+		if !bytes.Contains(received, []byte(prefix+o.markerPrefix())) {
+			continue
+		}
+		w.succeeded["disclosure to "+recipient]++
+		if !o.deleted && !o.discloses(name) {
 			w.fail(withholding, recipient+" got a withheld attribute", "%s of %s", name, o.slug)
 		}
 	}

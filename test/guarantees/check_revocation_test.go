@@ -1,16 +1,13 @@
 package guarantees
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/base64"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 )
 
-var credentialKinds = []string{"token", "client", "key", "setup link"}
+var credentialKinds = []string{"token", "client", "key", "setup link", "session"}
 
 // checkRevocations checks that what was done for safety is undone only by a caller who chose exactly that.
 func (t *transition) checkRevocations() {
@@ -114,41 +111,6 @@ func (w *world) checkClientSecrets() {
 		for _, secret := range seen {
 			if id, ok := o.retired[secret]; ok {
 				w.fail(revocations, "a replaced client secret is used again", "%s", id)
-			}
-		}
-	}
-}
-
-// delivery is a request to the receiver of webhooks.
-type delivery struct {
-	header http.Header
-	body   []byte
-}
-
-// signedWith verifies a signature as the Standard Webhooks specification describes it.
-func (d delivery) signedWith(secret string) bool {
-	key, isWebhookSecret := strings.CutPrefix(secret, "whsec_")
-	if !isWebhookSecret {
-		return false
-	}
-	mac := hmac.New(sha256.New, must(base64.StdEncoding.DecodeString(key)))
-	mac.Write([]byte(d.header.Get("Webhook-Id") + "." + d.header.Get("Webhook-Timestamp") + "."))
-	mac.Write(d.body)
-	return strings.Contains(d.header.Get("Webhook-Signature"), base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-}
-
-// checkWebhookSecrets has each webhook send a test event, and checks that no replaced secret has signed it.
-func (t *turn) checkWebhookSecrets() {
-	for _, hook := range t.now.resources["webhook"] {
-		if t.deleted || !t.send(t.region, operator, http.MethodPost, address(do.TestWebhook.Row, t.id, hook.id()), nil).ok() {
-			continue
-		}
-		t.mu.Lock()
-		last := t.delivery
-		t.mu.Unlock()
-		for secret := range t.retired {
-			if last.signedWith(secret) {
-				t.fail(revocations, "a replaced webhook secret is used again", "%s", hook.id())
 			}
 		}
 	}

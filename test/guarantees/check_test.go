@@ -2,7 +2,6 @@ package guarantees
 
 import (
 	"bytes"
-	"net/http"
 	"slices"
 	"strings"
 )
@@ -24,6 +23,7 @@ const (
 type model struct {
 	names     map[string]string          // by id, for traces
 	left      map[string]string          // the address of each user whom the identity provider deactivated or deleted, by id
+	dormant   map[string]bool            // ids of owners who are deactivated or deleted
 	revoked   map[string]bool            // ids of credentials and disabled connections
 	secrets   map[string][]string        // the valid secrets of each webhook and connection, the newest last
 	retired   map[string]string          // the webhook or connection of each replaced secret
@@ -34,7 +34,7 @@ type model struct {
 
 func newModel() model {
 	return model{
-		names: map[string]string{}, left: map[string]string{}, revoked: map[string]bool{}, secrets: map[string][]string{},
+		names: map[string]string{}, left: map[string]string{}, dormant: map[string]bool{}, revoked: map[string]bool{}, secrets: map[string][]string{},
 		retired: map[string]string{}, holders: map[string]map[string]bool{}, erased: map[string]bool{},
 	}
 }
@@ -51,7 +51,7 @@ func (t *transition) chose(what string) bool { return slices.Contains(t.chosen, 
 
 // check observes all organizations, checks the guarantees, and updates the model.
 func (w *world) check(a *action) {
-	if a.response.status >= 500 && a.response.status != http.StatusServiceUnavailable {
+	if a.response.status >= 500 {
 		w.fail(availability, "an internal error", "%s", a.response.body)
 	}
 	w.checkResponse(a)
@@ -150,17 +150,34 @@ func sameAddress(email string) func(object) bool {
 // ownerFields are the fields of an owner that only some callers may change.
 var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails"}
 
+// keepRoles are operations that cannot take the role from an owner who is deactivated or deleted. The API does not show that role.
+var keepRoles = []string{"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID}
+
 func (t *transition) checkOwners() {
 	for _, c := range changes(t.before.facts, t.after.facts) {
-		if c.kind != "user" || !slices.Contains(ownerFields, c.field) {
+		id := c.id
+		switch {
+		case c.kind == "link" && c.after == "":
+			id = t.before.find("link", c.id).text("user")
+		case c.kind != "user" && c.kind != "deleted user" || !slices.Contains(ownerFields, c.field):
 			continue
 		}
-		was, is := t.before.find("user", c.id)["role"] == "owner", t.after.find("user", c.id)["role"] == "owner"
+		was, is := t.before.find("user", id)["role"] == "owner" || t.dormant[id], t.after.find("user", id)["role"] == "owner"
 		if was && !t.actor.mayChangeOwners {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
 		if is && !was && !t.actor.mayChangeOwners {
 			t.fail(owners, "somebody became an owner without permission", "%s: %v", t.actor.name, c)
+		}
+	}
+	if t.actor.mayChangeOwners && t.before != t.after && !slices.Contains(keepRoles, t.action.operation) {
+		clear(t.dormant)
+	}
+	for _, user := range t.after.everybody() {
+		if user.is("active") && user["deleted"] == nil {
+			delete(t.dormant, user.id())
+		} else if t.before.find("user", user.id())["role"] == "owner" && slices.Contains(keepRoles, t.action.operation) {
+			t.dormant[user.id()] = true
 		}
 	}
 	if t.action.operation == do.ConsentToMove.ID && t.response.ok() && !t.actor.mayConsent {

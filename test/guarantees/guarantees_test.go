@@ -194,7 +194,19 @@ func (y *tally) uncovered() (operations []string) {
 			operations = append(operations, row.ID)
 		}
 	}
+	for _, operation := range otherOperations {
+		if y.succeeded[operation] == 0 {
+			operations = append(operations, operation)
+		}
+	}
 	return operations
+}
+
+// otherOperations are not in the API's table. If they never succeeded, their checks would pass on nothing.
+var otherOperations = []string{
+	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users", "SCIM DELETE Users",
+	"SCIM POST Groups", "SCIM PATCH Groups", "SCIM DELETE Groups",
+	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 }
 
 func isListed(operation string) bool {

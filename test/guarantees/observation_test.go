@@ -67,6 +67,7 @@ func (w *world) observe(o *organization) *observation {
 			seen.resources[list.kind] = []object{body}
 		} else {
 			seen.resources[list.kind] = body.objects(list.member)
+			slices.SortStableFunc(seen.resources[list.kind], compareWithoutIDs)
 		}
 	}
 	seen.record()["withheld_attributes"] = sorted(seen.record().texts("withheld_attributes"))
@@ -97,6 +98,16 @@ func (w *world) observe(o *organization) *observation {
 		}
 	}
 	return seen
+}
+
+// compareWithoutIDs orders resources in the same way in every run of a seed, although their ids are random.
+func compareWithoutIDs(a, b object) int {
+	for _, field := range []string{"created_at", "name", "client_id", "user_name", "display_name", "subject", "source"} {
+		if order := strings.Compare(a.text(field), b.text(field)); order != 0 {
+			return order
+		}
+	}
+	return 0
 }
 
 // sorted returns a set of strings as a JSON array.

@@ -16,16 +16,16 @@ func (t *turn) createToken() *credential {
 	return t.addCredential(&credential{"token", created.json().id(), actor{name: "IdP", token: created.json().text("token"), mayChangeOwners: true}})
 }
 
-// createKey creates a key of the organization with one right.
+// createKey creates a key of the organization with rights that are separated by spaces.
 func (t *turn) createKey(right string) *credential {
 	name := "key " + right
-	created := t.do(do.CreateOrganizationKey.Row, object{"name": name, "rights": []string{right}})
+	created := t.do(do.CreateOrganizationKey.Row, object{"name": name, "rights": strings.Fields(right)})
 	if !created.ok() {
 		return nil
 	}
 	return t.addCredential(&credential{"key", created.json().id(), actor{
 		name: name, token: created.json().text("key"), mayConsent: t.actor.mayConsent,
-		mayChangeOwners: right == "teams:write",
+		mayChangeOwners: right == "teams:write" || strings.Contains(right, "owners:write"),
 	}})
 }
 

@@ -138,4 +138,5 @@ var providerSteps = []stepKind{
 		})
 	}},
 	{5, func(t *turn) { t.compareMirrors() }},
+	{2, (*turn).deliverWebhooks},
 }

@@ -1,6 +1,8 @@
 package guarantees
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -46,6 +48,7 @@ func (t *turn) restore(request object, also []string) object {
 	if !wasDeleted {
 		t.checkCounts(predicted.json(), before)
 		t.checkListed(predicted.json(), before)
+		t.checkNewValues(predicted.json())
 	}
 	return actual.json()
 }
@@ -54,7 +57,7 @@ func (t *turn) restore(request object, also []string) object {
 func derived(c change) bool {
 	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
 		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
-		c.kind == "client" && c.field == "tokens" || c.kind == "rules"
+		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual") // They show the names of groups and teams.
 }
 
 // checkListed checks that a preview had a step for each resource that changed.
@@ -69,6 +72,26 @@ func (t *turn) checkListed(predicted object, before *observation) {
 			encode(before.record()["withheld_attributes"]) != encode(t.now.record()["withheld_attributes"])
 		if !listed && !hidden && (!derived(c) || predicted.number("done") == 0) {
 			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c, encode(predicted["steps"]))
+		}
+	}
+}
+
+// checkNewValues compares the values that a preview has announced with the observed ones, for fields that have the same name in both.
+func (t *turn) checkNewValues(predicted object) {
+	announced := map[fact]string{}
+	for _, step := range predicted.objects("steps") {
+		for _, field := range step.objects("fields") {
+			if step["outcome"] == "done" && slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.text("field")) {
+				id, _, _ := strings.Cut(step.id(), ":")
+				announced[fact{id: id, field: field.text("field")}] = field.text("new")
+			}
+		}
+	}
+	for f, want := range announced {
+		for _, kind := range []string{"user", "connection"} {
+			if resource := t.now.find(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
+				t.fail(previews, "the preview announced another "+f.field, "%s has %v, predicted: %q", f.id, resource[f.field], want)
+			}
 		}
 	}
 }
@@ -100,8 +123,8 @@ func undoMayLeave(c change, before, after *observation) bool {
 	if ofAccess && before.restoredLoss && after.gainers(before) == 0 { // That access is temporary, and never returns once it has ended.
 		return true
 	}
-	shared := func(user object) bool { return len(before.where("user", sameAddress(primaryEmail(user)))) > 1 }
-	if len(before.where("user", shared)) > 0 && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
+	user := before.find("user", cmp.Or(before.find("link", c.id).text("user"), before.find("session", c.id).text("user"), c.id))
+	if len(before.where("user", sameAddress(primaryEmail(user)))) > 1 && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // A user cannot return to an address that another user has.
 	}
 	switch c.kind {
@@ -156,7 +179,7 @@ func (t *turn) restoreDeleted() {
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if t.now.find("user", user.id()) == nil && !lossy && user.object("invitation")["expires_at"] == nil {
+		if t.now.find("user", user.id()) == nil && !lossy && (!t.aged || user.object("invitation")["expires_at"] == nil) {
 			t.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
 		}
 	}

@@ -47,7 +47,11 @@ func (t *turn) requestConnection() {
 	id, version := created.json().id(), created.json()["version"]
 	advance := func(row api.Row, body object) bool {
 		body["version"] = version
-		done := t.subturn().as(operator).choosing(connection.id()).do(row, body, id)
+		s := t.subturn().as(operator)
+		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
+			s.choosing(connection.id())
+		}
+		done := s.do(row, body, id)
 		version = done.json()["version"]
 		return done.ok()
 	}

@@ -64,7 +64,9 @@ func (t *turn) testCopy() {
 		t.checkState(to)
 		if victim != nil {
 			t.send(to, operator, http.MethodPost, address(do.ConvertUsers.Row, id), object{"ids": []string{victim.id()}, "to": "invited"})
-			t.send(to, operator, http.MethodDelete, address(do.DeleteUser.Row, id, victim.id())+"?erase=true", nil)
+			if t.send(to, operator, http.MethodDelete, address(do.DeleteUser.Row, id, victim.id())+"?erase=true", nil).ok() {
+				t.succeeded["erasure in a copy"]++
+			}
 		}
 		return t.admin(to, do.DeleteOrganization.Row, nil, id)
 	})

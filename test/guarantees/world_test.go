@@ -38,8 +38,8 @@ type world struct {
 	unique    int
 
 	mu            sync.Mutex
-	clientSecrets []string // guarded by mu: client secrets that the provider got since the last check
-	delivery      delivery // guarded by mu: the last one that the receiver got
+	clientSecrets []string   // guarded by mu: client secrets that the provider got since the last check
+	deliveries    []delivery // guarded by mu: what the receiver got since they were last taken
 }
 
 // organization is the model of one organization.
@@ -93,7 +93,7 @@ func newWorld(t *testing.T) *world {
 		body, _ := io.ReadAll(request.Body)
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.delivery = delivery{request.Header, body}
+		w.deliveries = append(w.deliveries, delivery{request.Header, body})
 	}))
 	for _, description := range servicestest.Regions() {
 		w.regions = append(w.regions, w.newRegion(description))
@@ -176,6 +176,7 @@ func (w *world) newOrganization(slug string) *organization {
 		"phone": object{"may_change": true},
 	}).json().id()
 	admin := func(row api.Row, body any, ids ...string) object {
+		w.advance(time.Second) // Observations sort by the time of creation.
 		return w.admin(o.region, row, body, append([]string{o.id}, ids...)...).json()
 	}
 	for _, domain := range o.domains() {
@@ -186,7 +187,7 @@ func (w *world) newOrganization(slug string) *organization {
 	}
 	admin(do.PutSchema.Row, schema(1), schemaURN)
 	admin(do.CreateTeam.Row, object{"name": "Support"})
-	hook := admin(do.CreateWebhook.Row, object{"name": "App", "url": w.receiver.URL})
+	hook := admin(do.CreateWebhook.Row, object{"name": "App", "url": w.receiver.URL, "attributes": listedAttributes})
 	o.rotate(hook.id(), hook.text("secret"))
 	token := admin(do.CreateScimToken.Row, object{"name": "IdP"})
 	idp := o.addCredential(&credential{kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.text("token"), mayChangeOwners: true}})
