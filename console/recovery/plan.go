@@ -160,7 +160,7 @@ func (p *planner) restoreTeams() {
 
 func (p *planner) removeTeams() {
 	for current := range p.now.KeptTeamsFromName("") {
-		if _, existed := p.then.KeptTeam(current.ID); !existed && !madeByGroup(p.now, current.ID) {
+		if _, existed := p.then.KeptTeam(current.ID); !existed && !madeByGroup(p.then, current.ID) && !madeByGroup(p.now, current.ID) {
 			p.take(newStep(goes, current.ID, current.Name, &command.DeleteTeam{ID: current.ID}).showing(teamValues(current.ID)))
 		}
 	}

@@ -64,3 +64,15 @@ func TestRecover_invitedUserWhoseAddressWasErasedStaysDeleted(t *testing.T) {
 		t.Error("she is back")
 	}
 }
+
+func TestRecover_exactlyKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.Must(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
+	name := w.backup()
+	w.Must(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
+	w.byProvider(&command.DeleteGroup{ID: "devs"})
+	w.restore(api.Recovery{Backup: name, Exactly: true})
+	if teams := orZero(w.view().Organization(acme)).Access(w.user("bob"), w.view().At()).Teams; len(teams) != 1 {
+		t.Errorf("bob is in the teams %+v", teams)
+	}
+}

@@ -140,6 +140,9 @@ func (t *transition) checkLeavers() {
 		if successors := t.after.where("user", has("active", true), sameAddress(email)); len(successors) > 0 {
 			t.fail(leavers, "a person whom the identity provider removed is back as another user", "%s", encode(successors))
 		}
+		if t.lossy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
+			delete(t.left, id) // Without a copy, the region knows nothing of a user who came and left after the backup.
+		}
 	}
 }
 

@@ -60,7 +60,7 @@ var peopleSteps = []stepKind{
 	}},
 	{5, func(t *turn) { t.do(do.EraseUser.Row, nil, t.any("deleted user").id()) }},
 	{3, func(t *turn) {
-		t.do(do.ConvertUsers.Row, object{"ids": []string{t.user().id()}, "to": pick(t, "scim", "invited")})
+		t.converted = t.do(do.ConvertUsers.Row, object{"ids": []string{t.user().id()}, "to": pick(t, "scim", "invited")}).ok() || t.converted
 	}},
 	{1, func(t *turn) {
 		user := t.user()

@@ -103,6 +103,8 @@ func (t *turn) restoreAndUndo() {
 	if restored.text("undo") == "" || t.chance(50) {
 		return
 	}
+	teamDeleted := len(before.where("team", func(team object) bool { return t.now.find("team", team.id()) == nil })) > 0
+	temporary := before.restoredLoss || t.converted && teamDeleted
 	undo := object{"backup": restored["undo"], "exactly": true}
 	if also := restored.texts("undo_also"); len(also) > 0 {
 		undo["also"] = also
@@ -111,16 +113,17 @@ func (t *turn) restoreAndUndo() {
 		t.fail(previews, "an undo was refused", "%s", restored["undo"])
 	}
 	for _, c := range changes(before.facts, t.now.facts) {
-		if !undoMayLeave(c, before, t.now) {
+		if !undoMayLeave(c, before, t.now, temporary) {
 			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v", c)
 		}
 	}
 }
 
-// undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases.
-func undoMayLeave(c change, before, after *observation) bool {
+// undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases. temporary is true if somebody may
+// have had access that stands in for a group.
+func undoMayLeave(c change, before, after *observation, temporary bool) bool {
 	ofAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
-	if ofAccess && before.restoredLoss && after.gainers(before) == 0 { // That access is temporary, and never returns once it has ended.
+	if ofAccess && temporary && after.gainers(before) == 0 { // Such access never returns once it has ended.
 		return true
 	}
 	user := before.find("user", cmp.Or(before.find("link", c.id).text("user"), before.find("session", c.id).text("user"), c.id))

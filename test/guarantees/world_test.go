@@ -50,10 +50,11 @@ type organization struct {
 	backups  []string // in its region, since it arrived there
 
 	// now is the last observation. It stays while the organization is deleted.
-	now     *observation
-	deleted bool
-	lossy   bool // it was deleted while no copy could be written
-	aged    bool // days have passed since its last deletion
+	now       *observation
+	deleted   bool
+	lossy     bool // it was deleted while no copy could be written
+	aged      bool // days have passed since its last deletion
+	converted bool // somebody may have kept their teams when they were taken from the identity provider
 
 	credentials []*credential
 	browsers    map[string]*oidctest.Browser // by user id
