@@ -104,7 +104,8 @@ func (t *turn) importPerson() {
 	if want["outcome"] != got["outcome"] || encode(want["notes"]) != encode(got["notes"]) {
 		t.fail(previews, "the import differs from its dry run", "%s, then %s", encode(want), encode(got))
 	}
-	if got["outcome"] != "refused" {
+	// An invitation may expire, which is no reason to refuse a later import.
+	if got["outcome"] != "refused" && t.now.find("user", got.id())["invitation"] == nil {
 		t.imported = append(t.imported, row)
 	}
 }
