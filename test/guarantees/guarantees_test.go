@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm/command"
 	"domicile/internal/api"
 )
 
@@ -24,8 +25,9 @@ var (
 )
 
 const (
-	quickSeeds  = 24
-	stepsPerRun = 80
+	quickSeeds         = 24
+	previousLevelSeeds = 6
+	stepsPerRun        = 80
 )
 
 // step is one element of a sequence.
@@ -78,8 +80,8 @@ type result struct {
 	succeeded map[string]int // by operation
 }
 
-func run(t *testing.T, steps []step) (r result) {
-	w := newWorld(t)
+func run(t *testing.T, level uint64, steps []step) (r result) {
+	w := newWorld(t, level)
 	defer w.close()
 	defer func() {
 		r.trace, r.succeeded = w.trace, w.succeeded
@@ -106,7 +108,7 @@ func shorten(t *testing.T, steps []step, failed result) result {
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
 			fewer := slices.Delete(slices.Clone(steps), i, i+size)
-			if r := run(t, fewer); r.violation != nil && r.violation.signature() == failed.violation.signature() {
+			if r := run(t, command.MaxLevel, fewer); r.violation != nil && r.violation.signature() == failed.violation.signature() {
 				steps, failed = fewer[:r.steps], r
 			} else {
 				i += size
@@ -161,7 +163,7 @@ func TestGuarantees(t *testing.T) {
 			for n := taken.Add(1); more(n); n = taken.Add(1) {
 				seed := first + n - 1
 				steps := sequence(seed)
-				if r := run(t, steps); total.add(r) {
+				if r := run(t, command.MaxLevel, steps); total.add(r) {
 					if *shortened {
 						r = shorten(t, steps, r)
 					}
@@ -181,6 +183,16 @@ func TestGuarantees(t *testing.T) {
 	for operation := range total.succeeded {
 		if isListed(operation) {
 			t.Errorf("%s is generated: remove it from notGenerated", operation)
+		}
+	}
+}
+
+// During an upgrade, this release serves requests at the previous level, where guarantees that need the newest level do not hold yet.
+func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
+	end := time.Now().Add(*duration / 10)
+	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
+		if r := run(t, command.MaxLevel-1, sequence(seed)); r.violation != nil {
+			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.signature(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}
 	}
 }

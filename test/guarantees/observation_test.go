@@ -1,13 +1,14 @@
 package guarantees
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"domicile/internal/api"
 )
@@ -17,8 +18,8 @@ type observation struct {
 	resources map[string][]object // by kind
 	// facts has the JSON value of each field, by "kind id field".
 	facts map[fact]string
-	// restoredLoss is true if somebody has access that was restored from a loss.
-	restoredLoss bool
+	// access has the reasons for each user's roles and teams, as JSON, by the user's id.
+	access map[string][]byte
 }
 
 type fact struct{ kind, id, field string }
@@ -59,7 +60,7 @@ func (w *world) observe(o *organization) *observation {
 	if w.send(o.region, operator, http.MethodGet, address(do.GetOrganization.Row, o.id), nil).status == http.StatusNotFound {
 		return nil
 	}
-	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}}
+	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}, access: map[string][]byte{}}
 	for _, list := range lists {
 		body := w.admin(o.region, list.row, nil, o.id).json()
 		if list.member == "" {
@@ -77,7 +78,7 @@ func (w *world) observe(o *organization) *observation {
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
 		access := w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id())
-		seen.restoredLoss = seen.restoredLoss || bytes.Contains(access.body, []byte(`"loss_id"`))
+		seen.access[user.id()] = access.body
 		for _, team := range access.json().objects("teams") {
 			teams[team.id()] = team["role"]
 		}
@@ -137,6 +138,17 @@ func (s *observation) find(kind, id string) object {
 		}
 	}
 	return nil
+}
+
+var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
+
+// expiredBy returns a condition: a resource, or a part of it such as an invitation or a role, has expired by a time.
+func (s *observation) expiredBy(now time.Time) func(object) bool {
+	return func(resource object) bool {
+		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(s.access[resource.id()]), -1), func(match []string) bool {
+			return !must(time.Parse(time.RFC3339, match[1])).After(now)
+		})
+	}
 }
 
 // everybody returns the users and the deleted users.

@@ -17,7 +17,6 @@ import (
 	"domicile/cmd/domicile/node/services"
 	"domicile/cmd/domicile/node/services/servicestest"
 	"domicile/console/backup"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
@@ -42,7 +41,7 @@ type region struct {
 
 func (w *world) newRegion(description directory.Region) *region {
 	identity := state.Identity{Region: description.ID, Cluster: "cluster-" + description.ID}
-	r := &region{Region: description, ledger: fsmtest.New(w.t, identity, command.MaxLevel), location: &memoryLocation{files: map[string][]byte{}}}
+	r := &region{Region: description, ledger: fsmtest.New(w.t, identity, w.level), location: &memoryLocation{files: map[string][]byte{}}}
 	r.ledger.Stop(w.clock.Now())
 	parts := servicestest.Parts(w.t, r.ledger, w.dns)
 	parts.Region, parts.Dev = description, true

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/fsm/command"
 	"domicile/internal/api"
 )
 
@@ -197,5 +198,8 @@ func (w *world) withNames(text string) string {
 }
 
 func (w *world) fail(guarantee, rule, format string, args ...any) {
+	if w.level < command.MaxLevel && guarantee != availability {
+		return
+	}
 	panic(&violation{guarantee, w.operation, rule, w.withNames(fmt.Sprintf(format, args...))})
 }

@@ -60,7 +60,10 @@ var peopleSteps = []stepKind{
 	}},
 	{5, func(t *turn) { t.do(do.EraseUser.Row, nil, t.any("deleted user").id()) }},
 	{3, func(t *turn) {
-		t.converted = t.do(do.ConvertUsers.Row, object{"ids": []string{t.user().id()}, "to": pick(t, "scim", "invited")}).ok() || t.converted
+		id := t.user().id()
+		if t.do(do.ConvertUsers.Row, object{"ids": []string{id}, "to": pick(t, "scim", "invited")}).ok() {
+			t.converted[id] = true
+		}
 	}},
 	{1, func(t *turn) {
 		user := t.user()

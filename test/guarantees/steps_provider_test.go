@@ -131,9 +131,6 @@ var providerSteps = []stepKind{
 		t.as(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
 			t.advance(time.Duration(days) * 24 * time.Hour)
 			t.sweep()
-			for _, o := range t.organizations {
-				o.aged = true
-			}
 			return response{status: http.StatusOK}
 		})
 	}},

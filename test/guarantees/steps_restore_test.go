@@ -1,10 +1,13 @@
 package guarantees
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+
+	"domicile/fsm/command"
 )
 
 // restoreRequest returns a request to restore from a random backup, and the ids that it chooses.
@@ -103,40 +106,56 @@ func (t *turn) restoreAndUndo() {
 	if restored.text("undo") == "" || t.chance(50) {
 		return
 	}
-	teamDeleted := len(before.where("team", func(team object) bool { return t.now.find("team", team.id()) == nil })) > 0
-	temporary := before.restoredLoss || t.converted && teamDeleted
+	temporary := t.temporaryAccess(before)
 	undo := object{"backup": restored["undo"], "exactly": true}
 	if also := restored.texts("undo_also"); len(also) > 0 {
 		undo["also"] = also
 	}
-	if t.restore(undo, restored.texts("undo_also")) == nil {
+	undone := t.restore(undo, restored.texts("undo_also"))
+	if undone == nil {
 		t.fail(previews, "an undo was refused", "%s", restored["undo"])
 	}
 	for _, c := range changes(before.facts, t.now.facts) {
 		if !undoMayLeave(c, before, t.now, temporary) {
-			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v", c)
+			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c, encode(restored["steps"]), encode(undone["steps"]))
 		}
 	}
 }
 
-// undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases. temporary is true if somebody may
-// have had access that stands in for a group.
-func undoMayLeave(c change, before, after *observation, temporary bool) bool {
+// temporaryAccess returns the ids of the users and teams with access that stands in for a group: access that was restored from a loss,
+// and a converted user's place in a team that has been deleted since the observation.
+func (t *turn) temporaryAccess(before *observation) map[string]bool {
+	ids := map[string]bool{}
+	for _, user := range before.resources["user"] {
+		restored := bytes.Contains(before.access[user.id()], []byte(`"loss_id"`))
+		ids[user.id()] = restored
+		for team := range user.object("teams") {
+			if restored || t.converted[user.id()] && t.now.find("team", team) == nil {
+				ids[user.id()], ids[team] = true, true
+			}
+		}
+	}
+	return ids
+}
+
+// undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases.
+func undoMayLeave(c change, before, after *observation, temporary map[string]bool) bool {
 	ofAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
-	if ofAccess && temporary && after.gainers(before) == 0 { // Such access never returns once it has ended.
+	if ofAccess && temporary[c.id] && after.gainers(before) == 0 { // Such access never returns once it has ended.
 		return true
 	}
 	user := before.find("user", cmp.Or(before.find("link", c.id).text("user"), before.find("session", c.id).text("user"), c.id))
 	if len(before.where("user", sameAddress(primaryEmail(user)))) > 1 && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // A user cannot return to an address that another user has.
 	}
+	if c.field == "invitation" && c.before != "" && c.after != "" { // A change of address sends the invitation again.
+		return before.find(c.kind, c.id).object("invitation")["expires_at"] == after.find(c.kind, c.id).object("invitation")["expires_at"]
+	}
 	switch c.kind {
 	case "session", "link": // They end with their user or connection, and never return.
 		return c.after == ""
 	case "deleted user": // What the restore created is deleted, and what it restored has another time of deletion.
 		return c.before == "" || c.field == "deleted"
-	case "user": // A change of address sends the invitation again.
-		return c.field == "invitation" && c.before != "" && c.after != ""
 	case "key": // The caller who restores a key counts as its creator.
 		return c.field == "created_by" && c.before != "" && c.after != ""
 	case "schema": // It only grows.
@@ -161,7 +180,7 @@ func (t *turn) deleteOrganization() {
 	if t.actor == operator {
 		t.require(deleted)
 	}
-	t.lossy, t.aged = full && deleted.ok(), false
+	t.lossy = deleted.ok() && (full || t.level < command.TenthLevel)
 }
 
 // restoreDeleted restores a deleted organization. If a copy was saved, nobody may be lost.
@@ -177,15 +196,27 @@ func (t *turn) restoreDeleted() {
 		t.fail(availability, "a deleted organization cannot be restored", "%s", t.slug)
 	}
 	for _, c := range changes(before.facts, t.now.facts) {
-		if onlyUndo && !t.aged && c.kind != "session" {
+		if onlyUndo && c.kind != "session" && !t.followsFromExpiry(c, before) {
 			t.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if t.now.find("user", user.id()) == nil && !lossy && (!t.aged || user.object("invitation")["expires_at"] == nil) {
+		if t.now.find("user", user.id()) == nil && !lossy && !before.expiredBy(t.clock.Now())(user.object("invitation")) {
 			t.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
 		}
 	}
+}
+
+// followsFromExpiry reports whether a change can be the result of something that has expired since an observation.
+func (t *turn) followsFromExpiry(c change, before *observation) bool {
+	expired := before.expiredBy(t.clock.Now())
+	switch c.kind {
+	case "team":
+		return slices.ContainsFunc(before.where("user", expired), func(user object) bool { return user.object("teams")[c.id] != nil })
+	case "link":
+		return expired(before.find("user", before.find("link", c.id).text("user")))
+	}
+	return expired(before.find(c.kind, c.id))
 }
 
 func (t *turn) takeBackup() {

@@ -23,6 +23,7 @@ var do = api.Do
 // world is the system under test, and the model of it.
 type world struct {
 	t             *testing.T
+	level         uint64 // of the ledgers
 	clock         fsmtest.Clock
 	dns           *dnstest.Server
 	provider      *oidctest.Provider
@@ -52,9 +53,8 @@ type organization struct {
 	// now is the last observation. It stays while the organization is deleted.
 	now       *observation
 	deleted   bool
-	lossy     bool // it was deleted while no copy could be written
-	aged      bool // days have passed since its last deletion
-	converted bool // somebody may have kept their teams when they were taken from the identity provider
+	lossy     bool            // it was deleted while no copy could be written
+	converted map[string]bool // users who may have kept their teams when they were taken from the identity provider
 
 	credentials []*credential
 	browsers    map[string]*oidctest.Browser // by user id
@@ -86,8 +86,8 @@ func (o *organization) domains() []string {
 	return []string{o.slug + ".example", o.slug + "-labs.example"}
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{t: t, dns: sharedDNS(t), succeeded: map[string]int{}, clientDomains: map[string]string{}}
+func newWorld(t *testing.T, level uint64) *world {
+	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, clientDomains: map[string]string{}}
 	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.provider = must(oidctest.New(oidctest.Config{Now: w.clock.Now}))
 	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
@@ -139,7 +139,7 @@ func (w *world) advance(d time.Duration) {
 // sweep applies a command without an effect, because expired records are removed only when an entry is applied.
 func (w *world) sweep() {
 	for _, r := range w.regions {
-		r.ledger.Must("", &command.RaiseLevel{Level: command.MaxLevel})
+		r.ledger.Must("", &command.RaiseLevel{Level: w.level})
 	}
 }
 
@@ -168,7 +168,7 @@ func (w *world) populate() {
 }
 
 func (w *world) newOrganization(slug string) *organization {
-	o := &organization{slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, model: newModel()}
+	o := &organization{slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, converted: map[string]bool{}, model: newModel()}
 	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
 		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
 	}
