@@ -298,8 +298,9 @@ func validateOrganization(org *directory.Organization) error {
 
 func foldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
+// foldDomain leaves letters beyond ASCII alone: a look-alike must be refused, not corrected.
 func foldDomain(domain string) string {
-	return asciiDomain(strings.Map(lowerASCII, strings.TrimSpace(domain)))
+	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }
 
 // asciiDomain returns the ASCII form of a domain that is written as it is spoken (IDNA), such as bücher.example. One whose letters only look
@@ -313,12 +314,4 @@ func asciiDomain(name string) string {
 		}
 	}
 	return ascii
-}
-
-// lowerASCII leaves letters beyond ASCII alone: a look-alike must be refused, not corrected.
-func lowerASCII(r rune) rune {
-	if r >= 'A' && r <= 'Z' {
-		return r + ('a' - 'A')
-	}
-	return r
 }

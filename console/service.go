@@ -41,7 +41,7 @@ type Deps struct {
 	Others    []api.Bound      // operations that other services run
 	Backups   *backup.Store    // nil: the region keeps none
 	NewID     func() string    // seal.NewID
-	Try       access.Try
+	Try       ledger.Try
 	Resources importer.Resources // reads what is imported; nil: nothing is
 	// Refuses reports whether an identity provider refuses the newest client secret of a connection, and all that there are.
 	Refuses  func(context.Context, *directory.Connection) (newest, all bool)
@@ -100,10 +100,10 @@ func New(deps Deps) (*Service, error) {
 		operations: make(map[string]api.Bound),
 	}
 	s.recovery = &recovery.Service{
-		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Try: deps.Try, Now: deps.Now,
+		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
 		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
 	}
-	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Try: deps.Try, Now: deps.Now}
+	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
 	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
 	brands := brand.Service{Ledger: books}
 	for _, operation := range slices.Concat(s.Operations(), s.recovery.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {

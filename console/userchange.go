@@ -58,18 +58,15 @@ func (s *Service) changeOf(o *state.Organization, at api.At, u *directory.User, 
 	if err := directory.ValidateText("display_name", name); err != nil {
 		return nil, err
 	}
-	next := command.UserFields{
-		Active: u.Active, UserName: u.UserName, UserNameKey: u.UserNameKey, ExternalID: u.ExternalID, DisplayName: name, Emails: u.Emails,
-		Attributes: u.Attributes.Text(),
-	}
+	next := command.FieldsOf(u)
 	if name != u.DisplayName {
-		next.Attributes = directory.WithDisplayName(next.Attributes, name)
+		next.DisplayName, next.Attributes = name, directory.WithDisplayName(next.Attributes, name)
 	}
 	if chosen.Active != nil && *chosen.Active != u.Active {
 		if err := s.mayChangeState(o, at, u, moves); err != nil {
 			return nil, err
 		}
-		next.Active, next.Attributes = *chosen.Active, directory.WithActive(next.Attributes, *chosen.Active)
+		next = next.WithActive(*chosen.Active)
 	}
 	if !moves {
 		return &command.ReplaceUser{ID: u.ID, ExpectVersion: u.Version, UserFields: next}, nil

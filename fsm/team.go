@@ -30,7 +30,7 @@ func putTeam(tx *applying, o *state.Organization, p *command.PutTeam) (command.R
 		return command.Result{}, refusal
 	}
 	next.Created = was.Created
-	if refusal := teamNameFree(o, next, p.BesideGroups); refusal != nil {
+	if refusal := teamNameFree(o, next); refusal != nil && !p.ShareName {
 		return command.Result{}, refusal
 	}
 	named := o.TeamName(p.ID)
@@ -41,14 +41,14 @@ func putTeam(tx *applying, o *state.Organization, p *command.PutTeam) (command.R
 
 // teamNameFree refuses a name that another team has. Teams that groups make come as the identity provider names them: theirs may be the
 // name of another one, which lists show.
-func teamNameFree(o *state.Organization, team *directory.Team, besideGroups bool) *directory.Error {
+func teamNameFree(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.KeptTeamsNamed(team.NameKey) {
 		if _, made := madeByGroup(o, other.ID); !made && other.ID != team.ID {
 			return directory.Errorf(directory.KindConflict, "name", "team %s has the name %q already", other.ID, team.Name)
 		}
 	}
 	for group := range o.GroupsByName(team.NameKey) {
-		if id, makes := o.Rules().TeamOf(group); makes && id != team.ID && !besideGroups {
+		if id, makes := o.Rules().TeamOf(group); makes && id != team.ID {
 			return directory.Errorf(directory.KindConflict, "name", "the team of a group has the name %q already", team.Name)
 		}
 	}

@@ -196,7 +196,9 @@ func deleteUser(tx *applying, o *state.Organization, p *command.DeleteUser) (com
 	}
 	tx.remove(o, user, p.Erase)
 	tx.lose(o, directory.Taking{Cause: directory.LossDeleted}, directory.LostAccount, user)
-	tx.endInvitations(o, user)
+	if !p.KeepInvitations {
+		tx.endInvitations(o, user)
+	}
 	tx.subject = userSubject(user, "")
 	if p.Erase {
 		tx.tellByHand("user.erased", string(p.ID), "")

@@ -16,9 +16,6 @@ type Service struct {
 	sizes counts // of teams
 }
 
-// Try applies a command to a throw-away copy of a view (fsm.DryRun), for previews.
-type Try = ledger.Try
-
 // New returns a Service.
 func New(books ledger.Ledger, newID func() string, clock func() time.Time) *Service {
 	return &Service{Ledger: books, newID: newID, clock: clock}

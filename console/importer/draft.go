@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"domicile/console/access"
 	"domicile/console/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -15,7 +14,7 @@ import (
 
 // Draft is a ledger for one request: a copy of a view, and the steps that were taken on it. All of them are in one organization.
 type Draft struct {
-	try          access.Try
+	try          ledger.Try
 	begun        uint64 // the seq of the view that it began with
 	view         *state.View
 	organization directory.OrganizationID
@@ -23,7 +22,7 @@ type Draft struct {
 }
 
 // NewDraft begins with a view.
-func NewDraft(view *state.View, try access.Try) *Draft {
+func NewDraft(view *state.View, try ledger.Try) *Draft {
 	return &Draft{try: try, begun: view.Seq(), view: view}
 }
 

@@ -43,10 +43,7 @@ func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, erro
 // whose name and address may be a stranger's.
 func (p *Part) handedOver(user *directory.User, a *arrival) (command.UserFields, error) {
 	if user.EmailUnverified {
-		fields := a.UserFields
-		fields.Active = fields.Active && user.Active
-		fields.Attributes = directory.WithActive(fields.Attributes, fields.Active)
-		return fields, nil
+		return a.UserFields.WithActive(a.Active && user.Active), nil
 	}
 	var merged, row map[string]json.RawMessage
 	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged), json.Unmarshal([]byte(a.Attributes), &row)); err != nil {
@@ -93,11 +90,4 @@ func (p *Part) replace(user *directory.User, change *command.ReplaceUser) (*dire
 	err := p.must(change)
 	user, _ = p.now().User(user.ID)
 	return user, err
-}
-
-func fieldsOf(u *directory.User) command.UserFields {
-	return command.UserFields{
-		Active: u.Active, UserName: u.UserName, UserNameKey: u.UserNameKey, ExternalID: u.ExternalID, DisplayName: u.DisplayName,
-		Emails: u.Emails, Attributes: u.Attributes.Text(),
-	}
 }

@@ -49,7 +49,7 @@ func (p *Part) person(in *api.ImportPerson, row *api.ImportOutcome) error {
 		user, err = p.create(a)
 	}
 	if err == nil && user.EmailUnverified && a.verified(user) && !p.takesOver(user, a) {
-		user, err = p.replace(user, &command.ReplaceUser{UserFields: fieldsOf(user), VerifyEmail: true})
+		user, err = p.replace(user, &command.ReplaceUser{UserFields: command.FieldsOf(user), VerifyEmail: true})
 	}
 	if err == nil && in.SCIMID != "" {
 		user, err = p.handOver(user, a)

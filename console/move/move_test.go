@@ -45,8 +45,8 @@ type cluster struct {
 func newCluster(t *testing.T, region, id string) *cluster {
 	log, address := fsmtest.New(t, state.Identity{Region: region, Cluster: id}, command.MaxLevel), "https://"+region+".example.com"
 	return &cluster{t: t, log: log, Service: &Service{
-		Ledger: ledger.Ledger{Proposer: log, Viewer: log}, Keyring: seal.GenerateKeyring(), Identity: seal.Identity{Region: region, Cluster: id},
-		Region: directory.Region{ID: region, Name: region, URL: address, LoginURL: address + "/login"}, Try: fsm.DryRun, Now: log.Now,
+		Ledger: ledger.Ledger{Proposer: log, Viewer: log, Try: fsm.DryRun}, Keyring: seal.GenerateKeyring(), Identity: seal.Identity{Region: region, Cluster: id},
+		Region: directory.Region{ID: region, Name: region, URL: address, LoginURL: address + "/login"}, Now: log.Now,
 	}}
 }
 

@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"time"
 
-	"domicile/console/access"
 	"domicile/console/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -18,7 +17,6 @@ type Service struct {
 	Keyring  *seal.Keyring
 	Identity seal.Identity
 	Region   directory.Region
-	Try      access.Try
 	Now      func() time.Time
 }
 

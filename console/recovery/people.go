@@ -3,7 +3,6 @@ package recovery
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -46,12 +45,12 @@ func (p *planner) restoreInvited(old, current *directory.User) {
 	const moved = "this user has another address now"
 	switch {
 	case old.UserNameKey != current.UserNameKey:
-		move := &command.MoveUser{ID: old.ID, ExpectVersion: current.Version, UserFields: fieldsOf(old, current.Active)}
+		move := &command.MoveUser{ID: old.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(old).WithActive(current.Active)}
 		p.take(userStep(changes, old, move).onlyIfChosen(moved))
 	case old.Source != directory.SourceInvited: // The identity provider may have changed the data before the user was converted.
 	case !slices.Equal(old.Emails, current.Emails):
 		p.take(userStep(changes, old, replace(current, old, current.Active)).onlyIfChosen(moved))
-	case documentOf(old, current.Active) != current.Attributes.Text():
+	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
 		p.take(userStep(changes, old, replace(current, old, current.Active)))
 	}
 }
@@ -74,7 +73,7 @@ func (p *planner) removePeople() {
 				continue
 			}
 		}
-		s := userStep(goes, current, &command.DeleteUser{ID: current.ID, ExpectVersion: current.Version})
+		s := userStep(goes, current, &command.DeleteUser{ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.atTenthLevel()})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
 			s = s.onlyIfChosen("this user came from the identity provider")
 		}
@@ -113,7 +112,7 @@ func userStep(change string, user *directory.User, payload command.Payload) step
 		}
 		values := []value{shown("role", string(access.Role)), shown("roles", roles...), shown("teams", teams...)}
 		if replaces {
-			values = append(values, hidden("attributes", documentOf(orZero(at.User(user.ID)), true)))
+			values = append(values, hidden("attributes", directory.WithActive(orZero(at.User(user.ID)).Attributes.Text(), true)))
 		}
 		return values
 	})
@@ -141,17 +140,5 @@ func gains(id directory.ResourceID) func(before, after side) bool {
 
 // replace gives the current user the data of another version of it, and a state.
 func replace(current, data *directory.User, active bool) command.Payload {
-	return &command.ReplaceUser{ID: current.ID, ExpectVersion: current.Version, UserFields: fieldsOf(data, active)}
-}
-
-func fieldsOf(old *directory.User, active bool) command.UserFields {
-	return command.UserFields{
-		Active: active, UserName: old.UserName, UserNameKey: old.UserNameKey, ExternalID: old.ExternalID, DisplayName: old.DisplayName,
-		Emails: old.Emails, Attributes: documentOf(old, active),
-	}
-}
-
-// documentOf returns a user's document with its active attribute, which in the canonical order comes before all extensions.
-func documentOf(user *directory.User, active bool) string {
-	return strings.Replace(user.Attributes.Text(), fmt.Sprintf(`"active":%t`, user.Active), fmt.Sprintf(`"active":%t`, active), 1)
+	return &command.ReplaceUser{ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active)}
 }

@@ -184,7 +184,7 @@ func TestRecover_stepsThatWaitLeaveTimeForTheOthers(t *testing.T) {
 	w.Must(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "ann", Team: "support"}, {User: "cat", Role: directory.RoleOwner}}})
 	try := w.Service.Try
 	w.Service.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
-		w.Advance(patience / 20)
+		w.Advance(requestTimeout / 20)
 		return try(view, c)
 	}
 	if done := w.restore(api.Recovery{Backup: name}); done.Done != 2 || done.Left != 0 || len(waiting(done)) != leavers {

@@ -63,6 +63,8 @@ func (p *planner) run() {
 
 func (p *planner) wants(part string) bool { return len(p.parts) == 0 || slices.Contains(p.parts, part) }
 
+func (p *planner) atTenthLevel() bool { return p.now.region.Level() >= command.TenthLevel }
+
 func (p *planner) take(s step) {
 	s.Part = p.part
 	p.now = p.apply(p.now, s)
@@ -146,7 +148,7 @@ func (p *planner) restoreTeams() {
 		}
 		s := newStep(changes, old.ID, old.Name, &command.PutTeam{
 			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
-			BesideGroups: p.now.region.Level() >= command.TenthLevel,
+			ShareName: p.atTenthLevel() && !p.nameTakenSinceBackup(old),
 		})
 		if !exists {
 			s.Change = returns
@@ -156,6 +158,16 @@ func (p *planner) restoreTeams() {
 		}
 		p.take(s.showing(teamValues(old.ID)))
 	}
+}
+
+// nameTakenSinceBackup reports whether somebody has given a team's name to another team since the backup.
+func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
+	for other := range p.now.KeptTeamsNamed(team.NameKey) {
+		if !madeByGroup(p.now, other.ID) && orZero(p.then.KeptTeam(other.ID)).NameKey != team.NameKey {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *planner) removeTeams() {

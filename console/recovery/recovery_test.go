@@ -44,7 +44,7 @@ func newWorldAt(t *testing.T, level uint64) *world {
 		t.Fatal(err)
 	}
 	store := &backup.Store{Place: w.place, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
-	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger}, Backups: store, Try: fsm.DryRun, Now: w.Clock.Now}
+	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger, Try: fsm.DryRun}, Backups: store, Now: w.Clock.Now}
 	w.Logger = slog.New(slog.DiscardHandler)
 	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
 	w.Write = func(to io.Writer, view *state.View) error { return view.Snapshot(to) }
@@ -238,7 +238,7 @@ func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	before, name := w.has(), w.backup()
 	ann, _ := w.organization().User("ann")
 	for _, p := range []command.Payload{
-		&command.ReplaceUser{ID: "ann", UserFields: fieldsOf(ann, false)}, &command.DeleteUser{ID: "bob"},
+		&command.ReplaceUser{ID: "ann", UserFields: command.FieldsOf(ann).WithActive(false)}, &command.DeleteUser{ID: "bob"},
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
 	} {
 		w.Must(acme, p)
@@ -285,7 +285,7 @@ func TestRecover_deletedOrganizationInParts(t *testing.T) {
 	}
 	before, name, now := w.has(), w.backup(), w.Clock.Now()
 	w.Must(acme, &command.DeleteOrganization{})
-	w.Service.Now = func() time.Time { now = now.Add(patience / 3); return now }
+	w.Service.Now = func() time.Time { now = now.Add(requestTimeout / 3); return now }
 	requests := 1
 	for ; w.run(w.recover, api.Recovery{Backup: name}).Left > 0; requests++ {
 		if w.organization() != nil || requests > 50 {

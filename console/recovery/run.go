@@ -57,8 +57,8 @@ func (s *Service) recover(ctx context.Context, at api.At, in api.Recovery) (api.
 // run undoes the deletion of the organization, if it was deleted, and then takes the steps from its current state to the backup's.
 func (r *recovery) run(ctx context.Context) error {
 	s := r.service
-	r.deadline = s.Now().Add(patience)
-	reading, cancel := context.WithTimeout(ctx, patience)
+	r.deadline = s.Now().Add(requestTimeout)
+	reading, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	then, err := r.openBackup(ctx, reading)
 	if err != nil {
@@ -131,7 +131,7 @@ func (s *Service) atNow(view *state.View) *state.View {
 
 // extendDeadline leaves time for work after a slow read.
 func (r *recovery) extendDeadline() {
-	if least := r.service.Now().Add(patience / 2); r.deadline.Before(least) {
+	if least := r.service.Now().Add(requestTimeout / 2); r.deadline.Before(least) {
 		r.deadline = least
 	}
 }

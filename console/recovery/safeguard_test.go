@@ -144,7 +144,7 @@ func TestPreview_listsWhatItHadNoTimeFor(t *testing.T) {
 	name := w.backup()
 	w.ruin()
 	now := w.Clock.Now()
-	w.Service.Now = func() time.Time { now = now.Add(patience / 8); return now }
+	w.Service.Now = func() time.Time { now = now.Add(requestTimeout / 8); return now }
 	preview, untried := w.run(w.preview, api.Recovery{Backup: name}), 0
 	for _, step := range preview.Steps {
 		if step.Outcome == outcomeUntried {

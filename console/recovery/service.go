@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"domicile/console/access"
 	"domicile/console/backup"
 	"domicile/console/ledger"
 	"domicile/fsm/command"
@@ -25,7 +24,6 @@ type Service struct {
 	Backups *backup.Store // nil: the region keeps none
 	Take    backup.Take
 	Write   func(io.Writer, *state.View) error // writes a view in the format of a backup
-	Try     access.Try
 	Now     func() time.Time
 	Logger  *slog.Logger
 
@@ -44,8 +42,8 @@ type opened struct {
 
 const (
 	openedLife = 10 * time.Minute
-	// patience is how long one request works on a recovery, or waits for a backup. After that, the response reports the progress.
-	patience = 10 * time.Second
+	// requestTimeout is how long one request works on a recovery, or waits for a backup. After that, the response reports the progress.
+	requestTimeout = 10 * time.Second
 	// maxOpened leaves room for a backup and the copy of a deleted organization.
 	maxOpened = 2
 )

@@ -76,3 +76,29 @@ func TestRecover_exactlyKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
 		t.Errorf("bob is in the teams %+v", teams)
 	}
 }
+
+func TestRecover_deletingAProvisionedUserKeepsTheInvitationToTheirAddress(t *testing.T) {
+	w := newWorld(t)
+	w.Must(acme, person("dan", directory.SourceInvited))
+	name := w.backup()
+	w.Must(acme, &command.DeleteUser{ID: "dan"})
+	provisioned := person("login", directory.SourceSCIM)
+	provisioned.Emails = []string{"dan@acme.example"}
+	w.byProvider(provisioned)
+	w.restore(api.Recovery{Backup: name, Exactly: true, Also: []string{"login"}})
+	if _, invited := w.organization().Invitation("dan"); !invited || w.user("login").Active {
+		t.Errorf("dan is invited: %t; the provisioned user is %+v", invited, w.user("login"))
+	}
+}
+
+func TestRecover_teamReturnsBesideATeamThatHadItsNameInTheBackup(t *testing.T) {
+	w := newWorld(t)
+	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support", ShareName: true}
+	w.Must(acme, twin)
+	name := w.backup()
+	w.Must(acme, &command.DeleteTeam{ID: twin.ID})
+	w.restore(api.Recovery{Backup: name})
+	if _, ok := w.organization().KeptTeam(twin.ID); !ok {
+		t.Error("the team is missing")
+	}
+}

@@ -85,7 +85,7 @@ func (d *draft) people() {
 			}
 			next := *user
 			next.Active, next.Version = false, fork.NextSeq()
-			next.Keep(documentOf(user, false))
+			next.Keep(directory.WithActive(user.Attributes.Text(), false))
 			o.PutUser(user, &next)
 		}
 	}

@@ -33,8 +33,9 @@ type PutTeam struct {
 	ExpectVersion uint64 // 0: it must be new
 	directory.TeamFields
 	NameKey string
-	// BesideGroups accepts a name that the team of a group has too. A restore needs it, because groups may take any name.
-	BesideGroups bool
+	// ShareName accepts a name that another team has too. A restore needs it, because groups may take any name, and their teams can
+	// outlive them.
+	ShareName bool
 }
 
 func (*PutTeam) Kind() Kind { return KindPutTeam }
@@ -43,7 +44,7 @@ func (p *PutTeam) fields(f wire.Fields) {
 	wire.Uint(f, &p.ExpectVersion)
 	wire.Text(f, &p.Name)
 	wire.Text(f, &p.NameKey)
-	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&p.BesideGroups) })
+	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&p.ShareName) })
 }
 
 // DeleteTeam removes a team that was made by hand, with its memberships.

@@ -13,7 +13,8 @@ var tenthLevelSamples = []command.Payload{
 		&command.PutLink{Connection: "connection-1", Subject: "subject-7", User: "user-7", Unverified: true},
 	}},
 	&command.Import{Steps: []command.Payload{&command.ReplaceUser{ID: "user-7", UserFields: importedFields, VerifyEmail: true}}},
-	&command.PutTeam{ID: "team-10", TeamFields: directory.TeamFields{Name: "Sales"}, NameKey: "sales", BesideGroups: true},
+	&command.PutTeam{ID: "team-10", TeamFields: directory.TeamFields{Name: "Sales"}, NameKey: "sales", ShareName: true},
+	&command.DeleteUser{ID: "user-7", KeepInvitations: true},
 	&command.FreezeOrganization{},
 	&command.DeleteOrganization{Copy: "eu-20261222T200000Z-3.deleted", Frozen: 3},
 	&command.CreateKey{ID: "key-10", Hash: hash(110), KeyFields: directory.KeyFields{

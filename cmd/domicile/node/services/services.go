@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/console"
-	"domicile/console/access"
 	"domicile/console/backup"
 	"domicile/console/ledger"
 	"domicile/console/phone"
@@ -59,7 +58,7 @@ type Parts struct {
 	Brand        func() *ui.Brand                         // nil: Domicile
 	Language     *ui.Language                             // of mails that are not requested from a browser; nil: English
 	Phone        phone.Sender                             // nil: the region sends no codes to telephones
-	Try          access.Try                               // the console's dry runs; nil: fsm.DryRun
+	Try          ledger.Try                               // the console's dry runs; nil: fsm.DryRun
 	Backups      *backup.Store                            // nil: the region keeps none
 
 	OperatorToken  func() [32]byte // its hash; nil: no token is valid
@@ -129,7 +128,7 @@ func New(p Parts) (*Services, error) {
 	s.HTTP = httpapi.Deps{
 		SCIM: engine, OAuth: tokens, SignIn: s.SignIn, Console: s.Console, Apps: s.Apps, Local: s.Local,
 		Phone: phone.New(phone.Deps{
-			Ledger: ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger}, Keyring: p.Keyring, Identity: place, Region: p.Region,
+			Ledger: ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try}, Keyring: p.Keyring, Identity: place, Region: p.Region,
 			Sender: p.Phone, Now: p.Now, Logger: p.Logger, Registry: p.Registry,
 		}),
 		Limiter: limit.New(p.Now, p.Registry), Region: p.Region, Regions: p.Regions, Brand: p.Brand,
