@@ -163,7 +163,7 @@ func (p *planner) restoreTeams() {
 // nameTakenSinceBackup reports whether somebody has given a team's name to another team since the backup.
 func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
 	for other := range p.now.KeptTeamsNamed(team.NameKey) {
-		if !madeByGroup(p.now, other.ID) && orZero(p.then.KeptTeam(other.ID)).NameKey != team.NameKey {
+		if !madeByGroup(p.now, other.ID) && directory.Fold(p.then.TeamName(other.ID)) != team.NameKey {
 			return true
 		}
 	}

@@ -102,3 +102,18 @@ func TestRecover_teamReturnsBesideATeamThatHadItsNameInTheBackup(t *testing.T) {
 		t.Error("the team is missing")
 	}
 }
+
+func TestRecover_teamReturnsBesideATeamThatHasOutlivedItsGroup(t *testing.T) {
+	w := newWorld(t)
+	w.Must(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
+	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Devs"}, NameKey: "devs", ShareName: true}
+	w.Must(acme, twin)
+	name := w.backup()
+	w.Must(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
+	w.byProvider(&command.DeleteGroup{ID: "devs"})
+	w.Must(acme, &command.DeleteTeam{ID: twin.ID})
+	w.restore(api.Recovery{Backup: name})
+	if _, ok := w.organization().KeptTeam(twin.ID); !ok {
+		t.Error("the team is missing")
+	}
+}
