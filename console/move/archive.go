@@ -58,8 +58,8 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 	}
 	fork, o := view.Draft(live)
 	c := &cargo{o: o, index: index{From: destinationOf(s.here()), Made: s.Now().UTC(), Level: view.Level(), Copy: note.Copy}}
+	c.index.OfCopy = live.IsTestCopy()
 	if note.Copy {
-		c.index.OfCopy = live.IsTestCopy()
 		anonymize(fork, o)
 	} else {
 		move, to := view.Move(o.Record().ID), &note.For.Region

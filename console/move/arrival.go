@@ -114,7 +114,7 @@ func (s *Service) current(view *state.View, id directory.OrganizationID, x *inde
 	case x.Copy && tombstone.Arrived != 0 && made <= tombstone.Deleted: // The copy would replace what a restore of the original needs.
 		return conflict("the organization itself was deleted here after this copy was made; make a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflict("the organization itself was deleted here, and a copy of its test copy would prevent restoring it; use another cluster")
+		return conflict("the organization itself was deleted here, and its test copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
