@@ -20,12 +20,28 @@ func Organization(view *state.View, in *api.ImportOrganization) (found *director
 	}
 	switch all := knownAs(view, in, in.ReferenceID == ""); len(all) {
 	case 0:
-		return nil, "", nil
+		return nil, "", refuseMoved(view, in)
 	case 1:
 		return all[0], matchOf(all[0], in), nil
 	default:
 		return nil, "", refuse("%q may mean %s or %s: name the organization by its id", in.KnownAs, all[0].Slug, all[1].Slug)
 	}
+}
+
+// refuseMoved returns an error if a request identifies an organization that has moved away. Creating it again would bring its people back
+// to this region, including those who were erased, and would hide its new address.
+func refuseMoved(view *state.View, in *api.ImportOrganization) error {
+	names := []string{directory.Fold(in.KnownAs)}
+	if in.New != nil {
+		names = append(names, in.New.Slug)
+	}
+	for _, name := range names {
+		move, left := view.Left(name)
+		if left && (move.ReferenceID == "" || in.ReferenceID == "" || move.ReferenceID == in.ReferenceID) {
+			return refuse("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
+		}
+	}
+	return nil
 }
 
 // knownAs lists the organizations that in.KnownAs matches. Those with a reference id are included only if referenced is set. A name

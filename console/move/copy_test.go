@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/console/importer"
 	"domicile/fsm/command"
 	"domicile/internal/api"
 )
@@ -44,5 +45,28 @@ func TestMove_takesErasuresAlong(t *testing.T) {
 		if view := c.view(); view.Erased(acme, "bob") != want || view.ErasedIdentity(acme, "", "", "real-bob@acme.example") != want {
 			t.Errorf("region %s: want that the erasure is known: %t", c.Region.ID, want)
 		}
+	}
+}
+
+func TestMove_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
+	home, staging, development := newHome(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
+	must(staging.take(envelopes(home.write(api.ArchiveOrder{CopyFor: new(destinationOf(staging.here()))}))))
+	staging.moveTo(development)
+	home.log.Must(acme, &command.EraseUser{ID: "bob"})
+	home.log.Must(acme, &command.DeleteOrganization{})
+	development.log.Advance(time.Minute)
+	refused(t, "would prevent restoring it")(home.take(development.final(home)))
+	if !home.view().Erased(acme, "bob") {
+		t.Error("the erasure is forgotten")
+	}
+}
+
+func TestMove_importDoesNotCreateTheOrganizationAgain(t *testing.T) {
+	us := newHome(t, 0)
+	us.moveTo(newCluster(t, "eu", "two"))
+	_, _, err := importer.Organization(us.view(), &api.ImportOrganization{KnownAs: "Acme"})
+	refused(t, "has moved to https://eu.example.com")(nil, err)
+	if _, _, err := importer.Organization(us.view(), &api.ImportOrganization{KnownAs: "other"}); err != nil {
+		t.Error(err)
 	}
 }
