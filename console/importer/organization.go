@@ -35,13 +35,16 @@ func refuseMoved(view *state.View, in *api.ImportOrganization) error {
 	if in.New != nil {
 		names = append(names, in.New.Slug)
 	}
+	move, _ := view.LeftWithReferenceID(in.ReferenceID)
 	for _, name := range names {
-		move, left := view.Left(name)
-		if left && (move.ReferenceID == "" || in.ReferenceID == "" || move.ReferenceID == in.ReferenceID) {
-			return refuse("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
+		if named, left := view.Left(name); left && (named.ReferenceID == "" || in.ReferenceID == "") {
+			move = named
 		}
 	}
-	return nil
+	if move == nil {
+		return nil
+	}
+	return refuse("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
 }
 
 // knownAs lists the organizations that in.KnownAs matches. Those with a reference id are included only if referenced is set. A name

@@ -63,9 +63,15 @@ func TestMove_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
 
 func TestMove_importDoesNotCreateTheOrganizationAgain(t *testing.T) {
 	us := newHome(t, 0)
+	o, _ := us.view().Organization(acme)
+	fields := command.OrganizationFields(o.Record().OrganizationFields)
+	fields.ReferenceID = "customer-7"
+	us.log.Must(acme, &command.UpdateOrganization{OrganizationFields: fields})
 	us.moveTo(newCluster(t, "eu", "two"))
-	_, _, err := importer.Organization(us.view(), &api.ImportOrganization{KnownAs: "Acme"})
-	refused(t, "has moved to https://eu.example.com")(nil, err)
+	for _, in := range []api.ImportOrganization{{KnownAs: "Acme"}, {KnownAs: "renamed", ReferenceID: "customer-7"}} {
+		_, _, err := importer.Organization(us.view(), &in)
+		refused(t, "has moved to https://eu.example.com")(nil, err)
+	}
 	if _, _, err := importer.Organization(us.view(), &api.ImportOrganization{KnownAs: "other"}); err != nil {
 		t.Error(err)
 	}

@@ -68,6 +68,9 @@ func (r *recovery) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if view.Move(then.Record().ID).State == directory.MoveFrozen { // The long pause keeps the command line from waiting for it.
+		return directory.Unavailable(api.BackupLocationRetry, nil, "the organization is frozen for a move; finish or cancel the move first")
+	}
 	if o, exists := view.Organization(then.Record().ID); exists {
 		err = sameOrigin(then.Organization, o)
 	} else {

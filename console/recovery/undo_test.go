@@ -1,6 +1,8 @@
 package recovery
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"domicile/fsm/command"
@@ -115,5 +117,18 @@ func TestRecover_teamReturnsBesideATeamThatHasOutlivedItsGroup(t *testing.T) {
 	w.restore(api.Recovery{Backup: name})
 	if _, ok := w.organization().KeptTeam(twin.ID); !ok {
 		t.Error("the team is missing")
+	}
+}
+
+func TestRecover_ofAFrozenOrganizationNamesTheMove(t *testing.T) {
+	w := newWorld(t)
+	name := w.backup()
+	destination := directory.Cluster{ID: "two", Region: directory.Region{ID: "eu", Name: "EU", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login"}}
+	for _, state := range []directory.MoveState{directory.MoveRequested, directory.MoveConsented, directory.MoveFrozen} {
+		w.Must(acme, &command.StepMove{To: state, Destination: destination})
+	}
+	_, err := w.preview(t.Context(), asOperator, api.Recovery{Backup: name})
+	if refusal, ok := errors.AsType[*directory.Error](err); !ok || refusal.RetryAfter < api.BackupLocationRetry || !strings.Contains(refusal.Detail, "move") {
+		t.Errorf("the preview returned %v", err)
 	}
 }

@@ -74,6 +74,16 @@ func (t *tables) Left(name string) (last *directory.Move, found bool) {
 	return last, last != nil
 }
 
+// LeftWithReferenceID finds an organization that had a reference id when it left.
+func (t *tables) LeftWithReferenceID(id string) (*directory.Move, bool) {
+	for m := range Moves.all(t) {
+		if id != "" && m.ReferenceID == id && m.State == directory.MoveLeft {
+			return m, true
+		}
+	}
+	return nil, false
+}
+
 // Leave removes an organization that is elsewhere now. Its API keys and webhooks stay, so that its applications learn where it is.
 func (s *State) Leave(o *Organization, move *directory.Move) {
 	keys, webhooks := slices.Collect(s.KeysOf(o.record.ID)), slices.Collect(s.WebhooksOf(o.record.ID))
