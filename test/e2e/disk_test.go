@@ -98,7 +98,6 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 	ids = append(ids, w.provision(t, r.Nodes[0], ada))
 	browser, resp := w.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	_ = resp.Body.Close()
-	seq, before := settled(t, r)
 
 	survivor := r.Nodes[1]
 	restore := []string{"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.Data()}
@@ -109,6 +108,7 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 		}
 	}
 	refused("address already in use", "--yes")
+	seq, before := settled(t, r) // This comes last, because a node may write logs in the background at any time.
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
 	}
