@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -75,6 +76,34 @@ func TestList_organizationDeleted(t *testing.T) {
 		if err != nil || last < 0 || page.Events[last].Type != "organization.deleted" || last > 1 {
 			t.Errorf("after event %d: %+v, %v", i, page.Events, err)
 		}
+	}
+}
+
+// The reader's position is the last expired event of another organization, which alone is no reason to read a snapshot.
+func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
+	l := consoletest.NewLedger(t)
+	for _, id := range []directory.OrganizationID{"other", acme} {
+		l.Must(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+	}
+	s := events.New(l)
+	read, err := s.List(t.Context(), api.At{}, api.EventQuery{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.Must("other", &command.DeleteOrganization{})
+	l.Advance(31 * 24 * time.Hour)
+	person(l, "ada")
+	person(l, "bob")
+	if page, err := s.List(t.Context(), api.At{}, api.EventQuery{After: read.Next}); directory.KindOf(err) != directory.KindGone {
+		t.Errorf("the reader got %+v, %v", page.Events, err)
+	}
+	var snapshot bytes.Buffer
+	if err := l.FSM.View().Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
+	if err != nil || restored.EventsLost() != l.FSM.View().EventsLost() {
+		t.Errorf("a snapshot of the ledger lacks the position: %v", err)
 	}
 }
 

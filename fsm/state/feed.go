@@ -75,7 +75,8 @@ func (e *events) beforeLast(n int, lost directory.EventPosition) directory.Event
 func (o *Organization) EventsLost() directory.EventPosition { return o.feed.lost }
 
 // EventsLost is the newest position up to which events of some organization are not kept any more.
-func (t *tables) EventsLost() (lost directory.EventPosition) {
+func (t *tables) EventsLost() directory.EventPosition {
+	lost := t.eventsSwept
 	for o := range t.Organizations() {
 		if lost.Before(o.feed.lost) {
 			lost = o.feed.lost
@@ -167,6 +168,9 @@ func (s *State) sweepEvents() {
 			return
 		}
 		s.events.rows.Delete(oldest)
+		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization only hold a position.
+			s.eventsSwept = oldest.EventPosition
+		}
 	}
 }
 

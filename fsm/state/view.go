@@ -31,6 +31,9 @@ type tables struct {
 	founded  directory.Time      // see Founded
 	checksum Checksum
 
+	// eventsSwept is the position of the last expired event of an organization that was deleted or has moved.
+	eventsSwept directory.EventPosition
+
 	organizations tree.Of[organizationRow] // by organization id
 	slugs         tree.Of[nameRow]         // by slug
 	domains       tree.Of[nameRow]         // by domain
