@@ -132,3 +132,27 @@ func TestRecover_ofAFrozenOrganizationNamesTheMove(t *testing.T) {
 		t.Errorf("the preview returned %v", err)
 	}
 }
+
+func TestDelete_withoutACopyForgetsAPersonWhoCameAndWasErasedAfterTheBackup(t *testing.T) {
+	w := newWorld(t)
+	const address = "late@acme.example"
+	w.Must(acme, &command.RecordRefusals{Rows: []directory.SignIn{
+		{Way: directory.WayProvider, Reason: "not_provisioned", Email: address},
+		{Way: directory.WayProvider, Reason: "not_provisioned", Email: "other@acme.example"},
+	}})
+	w.Must(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{
+		Actor: "token:token", Resource: "User", Name: address, Status: 400, Document: `{"userName":"` + address + `"}`,
+	}}})
+	name := w.backup()
+	w.Must(acme, person("late", directory.SourceInvited))
+	w.Must(acme, &command.DeleteUser{ID: "late", Erase: true})
+	w.Must(acme, &command.DeleteOrganization{})
+	w.restore(api.Recovery{Backup: name})
+	var snapshot strings.Builder
+	if err := w.view().Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	if erased, other := strings.Contains(snapshot.String(), address), strings.Contains(snapshot.String(), "other@"); erased || !other {
+		t.Errorf("the ledger has the erased address: %t, and the other one: %t", erased, other)
+	}
+}

@@ -44,6 +44,7 @@ func withoutRevoked(fork *state.State, o *state.Organization, t *directory.Tombs
 		d.doubt("the root user was replaced after the backup: set the new one")
 	}
 	d.people()
+	o.ForgetErasedSince(now)
 	d.connections()
 	d.settings()
 	d.webhooks()

@@ -144,3 +144,20 @@ func (s *State) DropErasuresOfPresent(o *Organization) {
 		drop(deleted.User)
 	}
 }
+
+// ForgetErasedSince removes from the logs of an organization in a backup what they say about people who were erased later, according to a
+// newer view. Such a person need not be a user in the backup: a refused sign-in or a failed request may have come first.
+func (o *Organization) ForgetErasedSince(now *View) {
+	if !now.hasErasures(o.record.ID) {
+		return
+	}
+	signIns.deleteFunc(o, func(row *directory.SignIn) bool { return row.User == "" && now.NameErasedSince(o, row.Email, row.At) })
+	for _, stored := range slices.Collect(o.sync.rows.All()) {
+		row := o.sync.show(stored)
+		mentions := len(row.Mentions())
+		if now.RedactErased(o, row); len(row.Mentions()) != mentions {
+			o.sync.drop(stored)
+			o.sync.put(row)
+		}
+	}
+}

@@ -143,12 +143,12 @@ func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 
 // RedactErased removes from a new row of the sync log what it says about erased people. That concerns the row of the erasure itself, requests
 // that still use an erased id, and failures that reach the ledger late.
-func (s *State) RedactErased(o *Organization, row *directory.SyncRow) {
+func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	org := o.record.ID
-	if !s.hasErasures(org) {
+	if !t.hasErasures(org) {
 		return
 	}
-	isErased := func(id directory.ResourceID) bool { return !o.Taken(id) && s.Erased(org, id) }
+	isErased := func(id directory.ResourceID) bool { return !o.Taken(id) && t.Erased(org, id) }
 	if row.Resource == "User" {
 		switch {
 		case isErased(row.ID):
@@ -156,7 +156,7 @@ func (s *State) RedactErased(o *Organization, row *directory.SyncRow) {
 			return
 		case row.Changed:
 			return
-		case !o.Taken(row.ID) && s.erasedSince(org, erasedSCIMID, string(row.ID), 0):
+		case !o.Taken(row.ID) && t.erasedSince(org, erasedSCIMID, string(row.ID), 0):
 			row.Anonymize()
 			row.ID = directory.Erased
 			return
@@ -166,7 +166,7 @@ func (s *State) RedactErased(o *Organization, row *directory.SyncRow) {
 		switch {
 		case isErased(directory.ResourceID(key)): // The id may stay, but a request can have the person's name next to it.
 			row.DropRequest()
-		case row.Changed || !s.NameErasedSince(o, key, row.At):
+		case row.Changed || !t.NameErasedSince(o, key, row.At):
 		case row.Resource == "Group" || o.Taken(row.ID) && directory.SearchKey(row.Name) != key:
 			row.DropMention(key)
 		default:
