@@ -102,13 +102,13 @@ var replays = []replay{
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},
 	{"replay_9", true, []string{"raise_level_9", "keep_node"}},
-	{"replay_10_erasure", false, []string{
+	{"replay_10_erasure", true, []string{
 		"raise_level_10", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "move_user",
 		"append_sync_log", "delete_user_2", "erase_user",
 	}},
-	{"replay_10_unverified", false, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
-	{"replay_10_deletion", false, []string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"}},
-	{"replay_10_permissions", false, []string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"}},
+	{"replay_10_unverified", true, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
+	{"replay_10_deletion", true, []string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"}},
+	{"replay_10_permissions", true, []string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"}},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }

@@ -52,22 +52,27 @@ var closed = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
 }{
-	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal, 8: command.KindRotateRefresh, 9: command.KindKeepNode},
+	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal, 8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization},
 	[]string{
-		"command.AckWebhook SixthLevel", "command.CreateUser FourthLevel", "command.JoinSession EighthLevel", "command.OpenSession SecondLevel",
+		"command.AckWebhook SixthLevel", "command.CreateUser FourthLevel", "command.CreateUser TenthLevel",
+		"command.DeleteOrganization TenthLevel", "command.DeleteUser TenthLevel", "command.JoinSession EighthLevel", "command.OpenSession SecondLevel",
 		"command.OpenSession ThirdLevel", "command.OrganizationFields FifthLevel", "command.OrganizationFields SecondLevel",
 		"command.PutApplication EighthLevel", "command.PutApplication ThirdLevel", "command.PutConnection SecondLevel",
 		"command.PutConnection SixthLevel", "command.PutConnection ThirdLevel", "command.PutConnectionRequest FourthLevel",
-		"command.PutConnectionRequest SixthLevel", "command.PutConnectionRequest ThirdLevel", "command.PutSettings FifthLevel",
-		"command.PutSettings ThirdLevel", "command.RecordRefusals ThirdLevel", "command.ReplaceUser EighthLevel", "command.RestoreLoss SixthLevel",
-		"command.noteFields ThirdLevel", "record.Application EighthLevel", "record.Application ThirdLevel", "record.AuditRow SeventhLevel",
-		"record.AuditRow SixthLevel", "record.Connection SecondLevel", "record.Connection SixthLevel", "record.Connection ThirdLevel",
+		"command.PutConnectionRequest SixthLevel", "command.PutConnectionRequest ThirdLevel", "command.PutLink TenthLevel",
+		"command.PutSettings FifthLevel", "command.PutSettings ThirdLevel", "command.PutTeam TenthLevel", "command.RecordRefusals ThirdLevel",
+		"command.ReplaceUser EighthLevel", "command.ReplaceUser TenthLevel", "command.RestoreLoss SixthLevel", "command.noteFields ThirdLevel",
+		"record.Application EighthLevel", "record.Application ThirdLevel", "record.AuditRow SeventhLevel", "record.AuditRow SixthLevel",
+		"record.Connection SecondLevel", "record.Connection SixthLevel", "record.Connection ThirdLevel",
 		"record.ConnectionRequest FourthLevel", "record.ConnectionRequest SixthLevel", "record.ConnectionRequest ThirdLevel",
-		"record.EventRow EighthLevel", "record.Grant SixthLevel", "record.KeyFields EighthLevel", "record.LaterOrganizationFields EighthLevel",
-		"record.Move EighthLevel", "record.Session EighthLevel", "record.Session SecondLevel", "record.Settings FifthLevel",
-		"record.Settings ThirdLevel", "record.SignIn ThirdLevel", "record.SyncRow ThirdLevel", "record.Webhook SixthLevel",
-		"record.WebhookFields EighthLevel", "state.groupFields FourthLevel", "state.lossFields SixthLevel", "state.organizationFields FifthLevel",
-		"state.organizationFields FourthLevel", "state.organizationFields SecondLevel", "state.organizationFields SixthLevel",
+		"record.Erased TenthLevel", "record.EventRow EighthLevel", "record.EventRow TenthLevel", "record.Grant SixthLevel",
+		"record.Imported TenthLevel", "record.KeyFields EighthLevel", "record.KeyFields TenthLevel",
+		"record.LaterOrganizationFields EighthLevel", "record.Link TenthLevel", "record.Move EighthLevel", "record.Session EighthLevel",
+		"record.Session SecondLevel", "record.Settings FifthLevel", "record.Settings ThirdLevel", "record.SignIn ThirdLevel",
+		"record.SyncRow ThirdLevel", "record.Tombstone TenthLevel", "record.User TenthLevel", "record.Webhook SixthLevel",
+		"record.WebhookFields EighthLevel", "state.groupFields FourthLevel", "state.lossFields SixthLevel",
+		"state.organizationFields FifthLevel", "state.organizationFields FourthLevel", "state.organizationFields SecondLevel",
+		"state.organizationFields SixthLevel",
 	},
 }
 
@@ -107,7 +112,7 @@ func closedAppends(t *testing.T) []string {
 					continue
 				}
 				ast.Inspect(function, func(n ast.Node) bool {
-					if level := laterLevel(n); level != "" && level != "TenthLevel" {
+					if level := laterLevel(n); level != "" {
 						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, subject(function), level))
 					}
 					return true

@@ -8,7 +8,7 @@ import (
 )
 
 // number is the release, or the next release with -dev.
-const number = "v0.14-dev"
+const number = "v0.14"
 
 // commit is set by the linker: make knows the commit even if the go command's VCS stamping is off.
 var commit string
