@@ -41,7 +41,7 @@ type Server struct {
 	options Options
 	mu      sync.Mutex
 	objects map[string][]byte
-	uploads map[string][]byte // the parts so far, by key
+	uploads map[string][]byte // the parts so far, by upload ID
 }
 
 // New starts a server for one test.
@@ -105,6 +105,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, key string, body 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	query := r.URL.Query()
+	uploadID := query.Get("uploadId")
 	w.Header().Set("ETag", `"etag"`)
 	switch part := query.Has("uploadId"); {
 	case query.Has("location"):
@@ -118,12 +119,13 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, key string, body 
 		}
 		fmt.Fprint(w, "</ListBucketResult>")
 	case query.Has("uploads"):
-		delete(s.uploads, key)
-		fmt.Fprint(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
+		id := fmt.Sprint(len(s.uploads) + 1) // Two nodes may upload the same key at once.
+		s.uploads[id] = nil
+		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%s</UploadId></InitiateMultipartUploadResult>", id)
 	case part && r.Method == http.MethodPut:
-		s.uploads[key] = append(s.uploads[key], body...)
+		s.uploads[uploadID] = append(s.uploads[uploadID], body...)
 	case part && r.Method == http.MethodPost:
-		s.objects[key] = s.uploads[key]
+		s.objects[key] = s.uploads[uploadID]
 		fmt.Fprintf(w, "<CompleteMultipartUploadResult><Bucket>%s</Bucket></CompleteMultipartUploadResult>", Bucket)
 	case part:
 		w.WriteHeader(http.StatusNoContent)
