@@ -2,7 +2,6 @@ package guarantees
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -144,8 +143,9 @@ func undoMayLeave(c change, before, after *observation, temporary map[string]boo
 	if ofAccess && temporary[c.id] && after.gainers(before) == 0 { // Such access never returns once it has ended.
 		return true
 	}
-	user := before.find("user", cmp.Or(before.find("link", c.id).text("user"), before.find("session", c.id).text("user"), c.id))
-	if len(before.where("user", sameAddress(primaryEmail(user)))) > 1 && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
+	user := before.find(c.kind, c.id)
+	shared := len(before.where("user", sameAddress(primaryEmail(user)), isNot("id", c.id))) > 0
+	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // A user cannot return to an address that another user has.
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // A change of address sends the invitation again.
