@@ -68,12 +68,12 @@ func (o *Organization) KeptTeam(id directory.TeamID) (*directory.Team, bool) {
 
 // KeptTeamsNamed iterates over those with a folded name.
 func (o *Organization) KeptTeamsNamed(key string) iter.Seq[*directory.Team] {
-	return tree.While(teams.by(o, teamsByName).From(&directory.Team{NameKey: key}), func(t *directory.Team) bool { return t.NameKey == key })
+	return tree.While(tree.From(teams.by(o, teamsByName), &directory.Team{NameKey: key}), func(t *directory.Team) bool { return t.NameKey == key })
 }
 
 // KeptTeamsFromName iterates over them by name, from the first whose folded name is not before key.
 func (o *Organization) KeptTeamsFromName(key string) iter.Seq[*directory.Team] {
-	return teams.by(o, teamsByName).From(&directory.Team{NameKey: key})
+	return tree.From(teams.by(o, teamsByName), &directory.Team{NameKey: key})
 }
 
 // KeptTeamCount counts them.

@@ -35,7 +35,7 @@ func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.Event
 		if row, ok := e.rows.Last(pivot); ok && after.Before(row.Last()) && !yield(row) {
 			return
 		}
-		for row := range e.rows.From(pivot) {
+		for row := range tree.From(e.rows, pivot) {
 			if after.Before(row.EventPosition) && !yield(row) {
 				return
 			}
@@ -105,7 +105,7 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 	if group, ok := o.GroupByNumber(n); ok {
 		return group.ID, "", true
 	}
-	for row := range o.feed.gone.From(&directory.EventRow{Number: n}) {
+	for row := range tree.From(o.feed.gone, &directory.EventRow{Number: n}) {
 		return row.ID, row.Reference, row.Number == n
 	}
 	return "", "", false
@@ -126,23 +126,23 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 
 // addEvent puts a row where it belongs; o is nil when the organization is gone.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
-	s.events.rows.Set(row)
+	tree.Set(&s.events.rows, row)
 	if o == nil || row.Kind.Outlives() { // also if it is back
 		return
 	}
-	o.events.rows.Set(row)
+	tree.Set(&o.events.rows, row)
 	o.feed.size += row.Size()
 	if isGone(row) {
-		o.feed.gone.Set(row)
+		tree.Set(&o.feed.gone, row)
 	}
 }
 
 func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
-	s.events.rows.Delete(row)
-	o.events.rows.Delete(row)
+	tree.Delete(&s.events.rows, row)
+	tree.Delete(&o.events.rows, row)
 	o.feed.size -= row.Size()
 	if isGone(row) {
-		o.feed.gone.Delete(row)
+		tree.Delete(&o.feed.gone, row)
 	}
 }
 
@@ -151,9 +151,9 @@ func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
 func (s *State) forgetEvents(o *Organization) {
 	last := uint64(0)
 	for row := range o.events.rows.All() {
-		s.events.rows.Delete(row)
+		tree.Delete(&s.events.rows, row)
 		if row.Seq != last {
-			s.events.rows.Set(&directory.EventRow{EventPosition: row.EventPosition})
+			tree.Set(&s.events.rows, &directory.EventRow{EventPosition: row.EventPosition})
 			last = row.Seq
 		}
 	}
@@ -167,7 +167,7 @@ func (s *State) sweepEvents() {
 		if !ok || !oldest.Kind.Outlives() || s.at < oldest.At+life {
 			return
 		}
-		s.events.rows.Delete(oldest)
+		tree.Delete(&s.events.rows, oldest)
 		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization only hold a position.
 			s.eventsSwept = oldest.EventPosition
 		}

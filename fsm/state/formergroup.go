@@ -41,7 +41,7 @@ var (
 // FormerGroup finds the group with an externalId that was deleted last, and has no successor.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
-	for former := range tree.While(formerGroups.by(o, formerByExternalID).From(pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
+	for former := range tree.While(tree.From(formerGroups.by(o, formerByExternalID), pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
 		if !former.Expired(now) && (found == nil || former.Deleted >= found.Deleted) {
 			found = former
 		}
@@ -77,7 +77,7 @@ func (o *Organization) putFormerGroup(former *directory.FormerGroup) {
 	}
 	formerGroups.Put(o, former)
 	if former.Stands {
-		o.access.groups.Set(teamRow{former.Group.Team, former.Group.Number})
+		tree.Set(&o.access.groups, teamRow{former.Group.Team, former.Group.Number})
 	}
 }
 
@@ -93,7 +93,7 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	o.touchTeam(former.Group.Team)
 	formerGroups.Delete(o, former)
 	if former.Stands {
-		o.access.groups.Delete(teamRow{team: former.Group.Team})
+		tree.Delete(&o.access.groups, teamRow{team: former.Group.Team})
 	}
 }
 
@@ -140,7 +140,7 @@ func (o *Organization) LeadingGroupsFromName(key string) iter.Seq[*directory.Gro
 	if standing.Len() == 0 {
 		return there
 	}
-	from := standing.From(&directory.FormerGroup{Group: directory.Group{DisplayNameKey: key}})
+	from := tree.From(standing, &directory.FormerGroup{Group: directory.Group{DisplayNameKey: key}})
 	former := tree.Pick(from, func(f *directory.FormerGroup) (*directory.Group, bool) { return &f.Group, true })
 	return tree.Merge(there, former, func(former, group *directory.Group) bool { return former.DisplayNameKey < group.DisplayNameKey })
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
+	"domicile/fsm/tree"
 )
 
 // Freezes has the organizations that are about to be deleted. The table declares no owner, so that a freeze is not part of the copy.
@@ -29,7 +30,7 @@ func (t *tables) Freeze(id directory.OrganizationID) (*directory.Freeze, bool) {
 func (v *View) Extract(o *Organization) *View {
 	s := New(v.identity)
 	s.seq, s.at, s.level, s.founded = v.seq, v.at, v.level, v.founded
-	s.organizations.Set(organizationRow{o.record.ID, o})
+	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
 	for t := range tablesIn(regionParts) {
 		t.adopt(s, v, o.record.ID)
 	}

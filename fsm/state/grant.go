@@ -41,7 +41,7 @@ func (o *Organization) GrantsIn(team directory.TeamID) iter.Seq[*directory.Grant
 
 // GrantsInAfter is GrantsIn from the first person above n.
 func (o *Organization) GrantsInAfter(team directory.TeamID, n directory.Number) iter.Seq[*directory.Grant] {
-	return tree.While(grants.by(o, grantsByTeam).From(&directory.Grant{Team: team, User: n + 1}), func(g *directory.Grant) bool { return g.Team == team })
+	return tree.While(tree.From(grants.by(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}), func(g *directory.Grant) bool { return g.Team == team })
 }
 
 // AllGrants iterates over everything that was given by hand, by person.
@@ -114,7 +114,7 @@ func (s *State) EndOverrides(o *Organization, number directory.Number) {
 	if !ok {
 		return
 	}
-	of := tree.While(grants.by(o, overrides).From(&directory.Grant{User: number}), func(g *directory.Grant) bool { return g.User == number })
+	of := tree.While(tree.From(grants.by(o, overrides), &directory.Grant{User: number}), func(g *directory.Grant) bool { return g.User == number })
 	for _, override := range slices.Collect(of) {
 		if !o.HasPlace(user, override.Team, s.at) {
 			s.dropGrant(o, override)

@@ -31,17 +31,17 @@ func newGuard() guard {
 // NoteLately notes that somebody lost something now, and whether the account is gone.
 func (o *Organization) NoteLately(user directory.Number, gone bool, now directory.Time) {
 	row := lately{user, now, gone}
-	if old, ok := o.losses.lately.Set(row); ok {
+	if old, ok := tree.Set(&o.losses.lately, row); ok {
 		o.losses.forget(old)
 	}
-	o.losses.latelyEnd.Set(row)
+	tree.Set(&o.losses.latelyEnd, row)
 	if gone {
 		o.losses.gone++
 	}
 }
 
 func (g *guard) forget(row lately) {
-	g.latelyEnd.Delete(row)
+	tree.Delete(&g.latelyEnd, row)
 	if row.gone {
 		g.gone--
 	}
@@ -54,7 +54,7 @@ func (o *Organization) CountLately(after directory.Time) (people, gone int) {
 		if !ok || oldest.at > after {
 			return o.losses.lately.Len(), o.losses.gone
 		}
-		o.losses.lately.Delete(oldest)
+		tree.Delete(&o.losses.lately, oldest)
 		o.losses.forget(oldest)
 	}
 }

@@ -1,6 +1,9 @@
 package state
 
-import "domicile/fsm/directory"
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/tree"
+)
 
 // RenamePlan is the effect of renaming every user to their primary e-mail address: who gets which name, and who cannot
 // because somebody keeps that name or got it before, in the order of AllUsers. The command RenameUsers does it where
@@ -42,7 +45,7 @@ func (o *Organization) keeper(name string) *directory.User {
 // another one had.
 func (o *Organization) RenameUsers(old, next []*directory.User) {
 	for _, user := range old {
-		o.usersName.Delete(user)
+		tree.Delete(&o.usersName, user)
 	}
 	for i, user := range next {
 		o.addUser(old[i], user)

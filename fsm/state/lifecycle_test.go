@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 )
 
 // live adds what happens to an organization: a staged change, two rows of the sync log, two deleted users.
@@ -72,7 +73,7 @@ func TestCheck_findsLifecycleFaults(t *testing.T) {
 		},
 		"text of the sync log": func(_ *State, o *Organization) { o.sync.text++ },
 		"row of the future":    func(_ *State, o *Organization) { o.AppendSync(&directory.SyncRow{Seq: 2}, 1000, 1) },
-		"text of no row":       func(_ *State, o *Organization) { o.sync.texts.Set(&syncText{seq: 1, ordinal: 9}) },
+		"text of no row":       func(_ *State, o *Organization) { tree.Set(&o.sync.texts, &syncText{seq: 1, ordinal: 9}) },
 		"too much text": func(_ *State, o *Organization) {
 			o.sync.put(&directory.SyncRow{Seq: 1, Ordinal: 2, Document: string(make([]byte, directory.MaxSyncText))})
 		},

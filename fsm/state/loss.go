@@ -77,7 +77,7 @@ func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Lo
 
 // Takings iterates over the steps of a loss, oldest first.
 func (o *Organization) Takings(loss uint64) iter.Seq[*directory.Taking] {
-	return tree.While(o.losses.takings.From(&directory.Taking{Loss: loss}), func(t *directory.Taking) bool { return t.Loss == loss })
+	return tree.While(tree.From(o.losses.takings, &directory.Taking{Loss: loss}), func(t *directory.Taking) bool { return t.Loss == loss })
 }
 
 // Taking finds a step of a loss. Before the sixth level no steps were kept.
@@ -87,7 +87,7 @@ func (o *Organization) Taking(loss uint64, number uint32) (*directory.Taking, bo
 
 // Lost iterates over the facts of a loss by user, from the first above n.
 func (o *Organization) Lost(loss uint64, n directory.Number) iter.Seq[directory.Lost] {
-	return tree.Pick(o.losses.facts.From(lost{loss, directory.Lost{User: n + 1}}), func(row lost) (directory.Lost, bool) { return row.Lost, row.loss == loss })
+	return tree.Pick(tree.From(o.losses.facts, lost{loss, directory.Lost{User: n + 1}}), func(row lost) (directory.Lost, bool) { return row.Lost, row.loss == loss })
 }
 
 // LostBy iterates over the facts of a loss that are about one person.
@@ -96,7 +96,7 @@ func (o *Organization) LostBy(loss uint64, user directory.Number) iter.Seq[direc
 }
 
 // PutLoss adds or replaces a loss. Lose adds its facts.
-func (o *Organization) PutLoss(loss *directory.Loss) { o.losses.all.Set(loss) }
+func (o *Organization) PutLoss(loss *directory.Loss) { tree.Set(&o.losses.all, loss) }
 
 // ChangeLoss changes what is known of a loss, if it is still there.
 func (o *Organization) ChangeLoss(seq uint64, change func(*directory.Loss)) {
@@ -111,7 +111,7 @@ func (o *Organization) ChangeLoss(seq uint64, change func(*directory.Loss)) {
 func (o *Organization) PutTaking(loss *directory.Loss, taking *directory.Taking, people int) {
 	loss.Takings++
 	taking.Loss, taking.Number, taking.People = loss.Seq, loss.Takings, people
-	o.losses.takings.Set(taking)
+	tree.Set(&o.losses.takings, taking)
 }
 
 // Lose adds a fact to a loss, and counts it there.
@@ -121,7 +121,7 @@ func (o *Organization) Lose(loss *directory.Loss, fact directory.Lost) {
 		known = true
 		break
 	}
-	if _, had := o.losses.facts.Set(lost{loss.Seq, fact}); had {
+	if _, had := tree.Set(&o.losses.facts, lost{loss.Seq, fact}); had {
 		return
 	}
 	if !known {
@@ -160,22 +160,22 @@ func (o *Organization) SweepLosses(limit int, now directory.Time) {
 		}
 	}
 	for _, loss := range over {
-		o.losses.all.Delete(loss)
+		tree.Delete(&o.losses.all, loss)
 	}
 }
 
 // forgetFact drops a fact, and its step if that has no other facts.
 func (l *losses) forgetFact(fact lost) {
-	l.facts.Delete(fact)
+	tree.Delete(&l.facts, fact)
 	taking, ok := l.takings.Get(&directory.Taking{Loss: fact.loss, Number: fact.Taking})
 	switch {
 	case !ok:
 	case taking.People > 1:
 		next := *taking
 		next.People--
-		l.takings.Set(&next)
+		tree.Set(&l.takings, &next)
 	default:
-		l.takings.Delete(taking)
+		tree.Delete(&l.takings, taking)
 	}
 }
 

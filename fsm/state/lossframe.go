@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
@@ -77,12 +78,12 @@ func (l *lossFrame) put(o *Organization) {
 			fact.Taking = l.by[i]
 			people[fact.Taking]++
 		}
-		o.losses.facts.Set(lost{l.Seq, fact})
+		tree.Set(&o.losses.facts, lost{l.Seq, fact})
 	}
 	for i := range l.takings {
 		taking := &l.takings[i]
 		taking.Loss, taking.People = l.Seq, people[taking.Number]
-		o.losses.takings.Set(taking)
+		tree.Set(&o.losses.takings, taking)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 )
 
 // pair is a membership as its group has it.
@@ -29,7 +30,7 @@ func (o *Organization) MembersOf(group directory.Number) iter.Seq[directory.Numb
 
 // Members returns the same at once, which is faster for large groups.
 func (o *Organization) Members(group directory.Number) (members []directory.Number) {
-	for p := range o.members.From(pair{group, 1}) {
+	for p := range tree.From(o.members, pair{group, 1}) {
 		if p.group != group {
 			break
 		}
@@ -41,7 +42,7 @@ func (o *Organization) Members(group directory.Number) (members []directory.Numb
 // MembersAfter is MembersOf from the first number above n.
 func (o *Organization) MembersAfter(group, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
-		for p := range o.members.From(pair{group, n + 1}) {
+		for p := range tree.From(o.members, pair{group, n + 1}) {
 			if p.group != group || !yield(p.member) {
 				return
 			}
@@ -52,7 +53,7 @@ func (o *Organization) MembersAfter(group, n directory.Number) iter.Seq[director
 // GroupsOf iterates over the numbers of the groups that a user or group is a direct member of, in their creation order.
 func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
-		for row := range o.containers.From(container{member: member}) {
+		for row := range tree.From(o.containers, container{member: member}) {
 			if row.member != member || !yield(row.group) {
 				return
 			}
@@ -63,7 +64,7 @@ func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Numb
 // MembershipsOf is GroupsOf with the groups themselves, and after them those in which the membership was restored.
 func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory.Membership] {
 	return func(yield func(directory.Membership) bool) {
-		for row := range o.containers.From(container{member: member}) {
+		for row := range tree.From(o.containers, container{member: member}) {
 			if row.member != member {
 				break
 			}
@@ -101,13 +102,13 @@ func (o *Organization) AddMember(group, member directory.Number, since uint32) b
 	if !joins && !o.IsMember(group, member) {
 		o.touchMember(group, member)
 	}
-	if _, had := o.members.Set(pair{group, member}); had {
+	if _, had := tree.Set(&o.members, pair{group, member}); had {
 		return false
 	}
 	if joins && o.changes != nil {
 		o.changes.Joined.Group, o.changes.Joined.Members = group, append(o.changes.Joined.Members, member)
 	}
-	o.containers.Set(container{member, group, since})
+	tree.Set(&o.containers, container{member, group, since})
 	if o.losses.restored.Len() > 0 {
 		o.EndRestored(member, group)
 	}
@@ -120,8 +121,8 @@ func (o *Organization) RemoveMember(group, member directory.Number) bool {
 		return false
 	}
 	o.touchMember(group, member)
-	o.members.Delete(pair{group, member})
-	o.containers.Delete(container{member: member, group: group})
+	tree.Delete(&o.members, pair{group, member})
+	tree.Delete(&o.containers, container{member: member, group: group})
 	return true
 }
 

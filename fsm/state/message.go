@@ -41,7 +41,7 @@ func forgetMessages(t *table[*directory.Message], e *erasure) {
 	}
 	org := e.organization.record.ID
 	for _, name := range e.names {
-		rows := t.by(e.state, messagesToPeople).From(&directory.Message{Organization: org, Subject: name.text})
+		rows := tree.From(t.by(e.state, messagesToPeople), &directory.Message{Organization: org, Subject: name.text})
 		t.deleteAll(e.state, tree.While(rows, func(m *directory.Message) bool {
 			return m.Organization == org && m.Subject == name.text && e.covers(name, m.At, "")
 		}))

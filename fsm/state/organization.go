@@ -108,19 +108,19 @@ func (o *Organization) UserByName(key string) (*directory.User, bool) {
 
 // UsersByNamePrefix iterates over the users whose folded userName starts with prefix, in the name's byte order.
 func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User] {
-	return tree.While(o.usersName.From(&directory.User{UserNameKey: prefix}),
+	return tree.While(tree.From(o.usersName, &directory.User{UserNameKey: prefix}),
 		func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
 }
 
 // UsersByExternalID iterates over the users with exactly this externalId, in creation order.
 func (o *Organization) UsersByExternalID(id string) iter.Seq[*directory.User] {
-	return tree.While(o.usersExt.From(&directory.User{ExternalID: id}),
+	return tree.While(tree.From(o.usersExt, &directory.User{ExternalID: id}),
 		func(u *directory.User) bool { return u.ExternalID == id })
 }
 
 // UsersByEmail iterates over the users that have the folded address among theirs, in creation order.
 func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
-	return tree.Pick(o.usersEmail.From(emailRow{email, &directory.User{}}), func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
+	return tree.Pick(tree.From(o.usersEmail, emailRow{email, &directory.User{}}), func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
 // Users iterates over the users of one source in creation order, from position index, counted from 0.
@@ -151,24 +151,24 @@ func (o *Organization) GroupByNumber(n directory.Number) (*directory.Group, bool
 
 // GroupsByName iterates over the groups with a folded displayName, in creation order.
 func (o *Organization) GroupsByName(key string) iter.Seq[*directory.Group] {
-	return tree.While(o.groupsName.From(&directory.Group{DisplayNameKey: key}),
+	return tree.While(tree.From(o.groupsName, &directory.Group{DisplayNameKey: key}),
 		func(g *directory.Group) bool { return g.DisplayNameKey == key })
 }
 
 // GroupsFromName iterates over the groups by name, from the first whose folded displayName is not before key.
 func (o *Organization) GroupsFromName(key string) iter.Seq[*directory.Group] {
-	return o.groupsName.From(&directory.Group{DisplayNameKey: key})
+	return tree.From(o.groupsName, &directory.Group{DisplayNameKey: key})
 }
 
 // GroupsByNamePrefix iterates over the groups whose folded displayName starts with prefix, in the name's byte order.
 func (o *Organization) GroupsByNamePrefix(prefix string) iter.Seq[*directory.Group] {
-	return tree.While(o.groupsName.From(&directory.Group{DisplayNameKey: prefix}),
+	return tree.While(tree.From(o.groupsName, &directory.Group{DisplayNameKey: prefix}),
 		func(g *directory.Group) bool { return strings.HasPrefix(g.DisplayNameKey, prefix) })
 }
 
 // GroupsByExternalID iterates over the groups with exactly this externalId, in creation order.
 func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] {
-	return tree.While(o.groupsExt.From(&directory.Group{ExternalID: id}),
+	return tree.While(tree.From(o.groupsExt, &directory.Group{ExternalID: id}),
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 

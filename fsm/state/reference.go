@@ -22,7 +22,7 @@ var (
 
 // OrganizationByReferenceID finds an organization by the SaaS's own id.
 func (t *tables) OrganizationByReferenceID(id string) (*Organization, bool) {
-	return t.named(&t.referenceIDs, id)
+	return t.named(t.referenceIDs, id)
 }
 
 // ReferenceID returns the SaaS's own id of a user or team; empty: it has none.

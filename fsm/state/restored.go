@@ -28,7 +28,7 @@ func (o *Organization) RestoredCount() int { return o.losses.restored.Len() }
 
 // restoredOf yields the memberships of a person that were restored.
 func (o *Organization) restoredOf(user directory.Number, yield func(directory.Membership) bool) {
-	for row := range o.losses.restored.From(restored{user: user}) {
+	for row := range tree.From(o.losses.restored, restored{user: user}) {
 		if row.user != user {
 			return
 		}
@@ -41,7 +41,7 @@ func (o *Organization) restoredOf(user directory.Number, yield func(directory.Me
 // RestoredFrom iterates over what was restored from a loss by user, from the first above n.
 func (o *Organization) RestoredFrom(loss uint64, n directory.Number) iter.Seq[directory.Lost] {
 	return func(yield func(directory.Lost) bool) {
-		for row := range o.losses.restored.From(restored{user: n + 1}) {
+		for row := range tree.From(o.losses.restored, restored{user: n + 1}) {
 			if row.loss == loss && !yield(directory.Lost{User: row.user, Group: row.group}) {
 				return
 			}
@@ -51,7 +51,7 @@ func (o *Organization) RestoredFrom(loss uint64, n directory.Number) iter.Seq[di
 
 // RestoredIn iterates over the people whose membership of a group was restored, from the first number above n.
 func (o *Organization) RestoredIn(group, n directory.Number) iter.Seq[directory.Number] {
-	return tree.Pick(o.losses.restoredIn.From(pair{group, n + 1}), func(row pair) (directory.Number, bool) { return row.member, row.group == group })
+	return tree.Pick(tree.From(o.losses.restoredIn, pair{group, n + 1}), func(row pair) (directory.Number, bool) { return row.member, row.group == group })
 }
 
 // HasRestored reports whether somebody's membership of a group was restored.
@@ -82,21 +82,21 @@ func (o *Organization) Restore(loss uint64, user, group directory.Number, since 
 
 func (o *Organization) restore(row restored) {
 	o.touchPerson(row.user)
-	if _, had := o.losses.restored.Set(row); had {
+	if _, had := tree.Set(&o.losses.restored, row); had {
 		return // lost twice at once: in a group, and in the one that took its place
 	}
-	o.losses.restoredIn.Set(pair{row.group, row.user})
+	tree.Set(&o.losses.restoredIn, pair{row.group, row.user})
 	o.ChangeLoss(row.loss, func(l *directory.Loss) { l.Restored++ })
 }
 
 // EndRestored ends a restored membership and reports whether there was one.
 func (o *Organization) EndRestored(user, group directory.Number) bool {
 	o.touchPerson(user)
-	row, ok := o.losses.restored.Delete(restored{user: user, group: group})
+	row, ok := tree.Delete(&o.losses.restored, restored{user: user, group: group})
 	if !ok {
 		return false
 	}
-	o.losses.restoredIn.Delete(pair{group, user})
+	tree.Delete(&o.losses.restoredIn, pair{group, user})
 	o.ChangeLoss(row.loss, func(l *directory.Loss) { l.Restored-- })
 	if !o.HasRestored(group) {
 		o.stand(group, false)
@@ -106,7 +106,7 @@ func (o *Organization) EndRestored(user, group directory.Number) bool {
 
 // EndRestoredFrom ends a person's memberships that were restored from a loss (0: from any), and reports whether there were any.
 func (o *Organization) EndRestoredFrom(loss uint64, user directory.Number) (ended bool) {
-	rows := tree.While(o.losses.restored.From(restored{user: user}), func(row restored) bool { return row.user == user })
+	rows := tree.While(tree.From(o.losses.restored, restored{user: user}), func(row restored) bool { return row.user == user })
 	for _, row := range slices.Collect(rows) {
 		if loss == 0 || row.loss == loss {
 			ended = o.EndRestored(user, row.group) || ended
@@ -118,11 +118,11 @@ func (o *Organization) EndRestoredFrom(loss uint64, user directory.Number) (ende
 // moveRestored moves the restored memberships of a deleted group to its successor.
 func (o *Organization) moveRestored(from, to directory.Number) {
 	for _, user := range slices.Collect(o.RestoredIn(from, 0)) {
-		row, _ := o.losses.restored.Delete(restored{user: user, group: from})
-		o.losses.restoredIn.Delete(pair{row.group, user})
+		row, _ := tree.Delete(&o.losses.restored, restored{user: user, group: from})
+		tree.Delete(&o.losses.restoredIn, pair{row.group, user})
 		row.group = to
-		o.losses.restored.Set(row)
-		o.losses.restoredIn.Set(pair{to, user})
+		tree.Set(&o.losses.restored, row)
+		tree.Set(&o.losses.restoredIn, pair{to, user})
 	}
 }
 

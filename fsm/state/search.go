@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 )
 
 // lineOf is what a search looks through: folded names and addresses in their spellings; texts that stand in another one are left out. It is no part
@@ -88,7 +89,7 @@ func SortName(user *directory.User) string {
 // UsersSorted iterates over the users of every source by name, from the first after a place in that order; "" and 0 are the beginning.
 func (o *Organization) UsersSorted(name string, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
-		for row := range o.sorted.From(sortedName{name, number + 1}) {
+		for row := range tree.From(o.sorted, sortedName{name, number + 1}) {
 			if user, ok := o.UserByNumber(row.number); ok && !yield(user) {
 				return
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 )
 
 // row is a sign-in at a seq, or a refusal.
@@ -154,11 +155,11 @@ func TestCheck_findsSignInFaults(t *testing.T) {
 		"of nobody":     func(o *Organization) { o.AppendSignIn(row(1, "gone", ""), 1000, 1) },
 		"by user": func(o *Organization) {
 			o.AppendSignIn(row(1, "user-1", ""), 1000, 1)
-			empty(signIns.by(o, signInsByUser))
+			empty(&signIns.holder(o, signInsByUser).indexes[signInsByUser.at])
 		},
 		"of another user": func(o *Organization) {
 			o.AppendSignIn(row(1, "user-1", ""), 1000, 1)
-			signIns.by(o, signInsByUser).Set(row(1, "user-1", ""))
+			tree.Set(&signIns.holder(o, signInsByUser).indexes[signInsByUser.at], row(1, "user-1", ""))
 		},
 		"too many refused": func(o *Organization) { many(o, directory.OldMaxRefusals+1, "reason") },
 		"too many":         func(o *Organization) { many(o, directory.MaxSignIns+1, "") },

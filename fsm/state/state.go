@@ -95,7 +95,7 @@ func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {
 	next := *o
 	next.changes, next.spanning = s.changesOf(id), &s.records
 	o = &next
-	s.organizations.Set(organizationRow{id, o})
+	tree.Set(&s.organizations, organizationRow{id, o})
 	s.touched[id] = o
 	return o, true
 }
@@ -113,21 +113,21 @@ func (s *State) PutOrganization(org *directory.Organization) {
 		o.touchRecord(o.record)
 		o.record = org
 	}
-	s.organizations.Set(organizationRow{o.record.ID, o})
-	s.slugs.Set(nameRow{org.Slug, org.ID})
+	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
+	tree.Set(&s.slugs, nameRow{org.Slug, org.ID})
 	if org.ReferenceID != "" {
-		s.referenceIDs.Set(nameRow{org.ReferenceID, org.ID})
+		tree.Set(&s.referenceIDs, nameRow{org.ReferenceID, org.ID})
 	}
 	for _, domain := range org.Domains {
-		s.domains.Set(nameRow{domain, org.ID})
+		tree.Set(&s.domains, nameRow{domain, org.ID})
 	}
 }
 
 func (s *State) dropNames(org *directory.Organization) {
-	s.slugs.Delete(nameRow{name: org.Slug})
-	s.referenceIDs.Delete(nameRow{name: org.ReferenceID})
+	tree.Delete(&s.slugs, nameRow{name: org.Slug})
+	tree.Delete(&s.referenceIDs, nameRow{name: org.ReferenceID})
 	for _, domain := range org.Domains {
-		s.domains.Delete(nameRow{name: domain})
+		tree.Delete(&s.domains, nameRow{name: domain})
 	}
 }
 
@@ -144,7 +144,7 @@ func (s *State) DeleteOrganization(o *Organization) {
 	s.dropMessages(o.record.ID)
 	s.abandon(o.record.ID)
 	s.forgetEvents(o)
-	s.organizations.Delete(organizationRow{id: o.record.ID})
+	tree.Delete(&s.organizations, organizationRow{id: o.record.ID})
 	delete(s.touched, o.record.ID)
 	if o.changes != nil {
 		delete(s.changing, o.record.ID)
@@ -173,16 +173,16 @@ func (o *Organization) addUser(old, user *directory.User) {
 	if old == nil || !sameLine(old, user) {
 		o.names.Put(user.Number, lineOf(user))
 		if old != nil {
-			o.sorted.Delete(sortedNameOf(old))
+			tree.Delete(&o.sorted, sortedNameOf(old))
 		}
-		o.sorted.Set(sortedNameOf(user))
+		tree.Set(&o.sorted, sortedNameOf(user))
 	}
-	o.usersName.Set(user)
+	tree.Set(&o.usersName, user)
 	if user.ExternalID != "" {
-		o.usersExt.Set(user)
+		tree.Set(&o.usersExt, user)
 	}
 	for _, email := range user.Emails {
-		o.usersEmail.Set(emailRow{email, user})
+		tree.Set(&o.usersEmail, emailRow{email, user})
 	}
 }
 
@@ -190,7 +190,7 @@ func (o *Organization) addUser(old, user *directory.User) {
 func (o *Organization) fill(users []*directory.User) {
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
-		o.users.Fill(users)
+		tree.FillRecords(&o.users, users)
 		byNumber := slices.SortedFunc(slices.Values(users), func(a, b *directory.User) int { return cmp.Compare(a.Number, b.Number) })
 		o.names.Fill(func(yield func(directory.Number, string) bool) {
 			for _, user := range byNumber {
@@ -211,24 +211,24 @@ func (o *Organization) fill(users []*directory.User) {
 		}
 		sorted = append(sorted, sortedNameOf(user))
 	}
-	o.usersName.Fill(users, func(user *directory.User) uint64 { return tree.Rank(user.UserNameKey) })
-	o.usersExt.Fill(external, func(user *directory.User) uint64 { return tree.Rank(user.ExternalID) })
-	o.usersEmail.Fill(emails, func(row emailRow) uint64 { return tree.Rank(row.email) })
-	o.sorted.Fill(sorted, func(row sortedName) uint64 { return tree.Rank(row.name) })
+	tree.Fill(&o.usersName, users, func(user *directory.User) uint64 { return tree.Rank(user.UserNameKey) })
+	tree.Fill(&o.usersExt, external, func(user *directory.User) uint64 { return tree.Rank(user.ExternalID) })
+	tree.Fill(&o.usersEmail, emails, func(row emailRow) uint64 { return tree.Rank(row.email) })
+	tree.Fill(&o.sorted, sorted, func(row sortedName) uint64 { return tree.Rank(row.name) })
 	indexes.Wait()
 }
 
 // dropUserKeys removes old's index rows that user will not overwrite.
 func (o *Organization) dropUserKeys(old, user *directory.User) {
 	if user == nil || old.UserNameKey != user.UserNameKey {
-		o.usersName.Delete(old)
+		tree.Delete(&o.usersName, old)
 	}
 	if old.ExternalID != "" && (user == nil || old.ExternalID != user.ExternalID) {
-		o.usersExt.Delete(old)
+		tree.Delete(&o.usersExt, old)
 	}
 	for _, email := range old.Emails {
 		if user == nil || !slices.Contains(user.Emails, email) {
-			o.usersEmail.Delete(emailRow{email, old})
+			tree.Delete(&o.usersEmail, emailRow{email, old})
 		}
 	}
 }
@@ -242,30 +242,30 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.leaveAll(user.Number)
 	o.dropUserKeys(user, nil)
 	o.names.Put(user.Number, "")
-	o.sorted.Delete(sortedNameOf(user))
+	tree.Delete(&o.sorted, sortedNameOf(user))
 	o.users.Delete(user)
 }
 
 // PutGroup adds a group, or replaces old by it. It fills in the group's team.
 func (o *Organization) PutGroup(old, group *directory.Group) {
 	if old != nil && old.DisplayNameKey != group.DisplayNameKey {
-		o.groupsName.Delete(old)
+		tree.Delete(&o.groupsName, old)
 	}
 	if old != nil && old.ExternalID != "" && old.ExternalID != group.ExternalID {
-		o.groupsExt.Delete(old)
+		tree.Delete(&o.groupsExt, old)
 	}
 	switch {
 	case old != nil:
 		group.Team = old.Team
 	case group.Source == directory.SourceSCIM:
 		group.Team = directory.AutomaticTeam(o.record.ID, group.Origin())
-		o.access.groups.Set(teamRow{group.Team, group.Number})
+		tree.Set(&o.access.groups, teamRow{group.Team, group.Number})
 	}
 	o.touchGroup(old, group)
 	o.groups.Set(group, old)
-	o.groupsName.Set(group)
+	tree.Set(&o.groupsName, group)
 	if group.ExternalID != "" {
-		o.groupsExt.Set(group)
+		tree.Set(&o.groupsExt, group)
 	}
 }
 
@@ -278,10 +278,10 @@ func (o *Organization) DeleteGroup(group *directory.Group) {
 	}
 	o.leaveAll(group.Number)
 	o.forgetImport(group.ID)
-	o.access.groups.Delete(teamRow{team: group.Team})
+	tree.Delete(&o.access.groups, teamRow{team: group.Team})
 	o.groups.Delete(group)
-	o.groupsName.Delete(group)
+	tree.Delete(&o.groupsName, group)
 	if group.ExternalID != "" {
-		o.groupsExt.Delete(group)
+		tree.Delete(&o.groupsExt, group)
 	}
 }

@@ -124,22 +124,22 @@ func TestOrganization_queries(t *testing.T) {
 func TestCheck_findsFaults(t *testing.T) {
 	user := func(o *Organization) *directory.User { u, _ := o.User("user-0"); return u }
 	for name, sabotage := range map[string]func(*State, *Organization){
-		"user by name":         func(_ *State, o *Organization) { o.usersName.Delete(user(o)) },
-		"stale name":           func(_ *State, o *Organization) { o.usersName.Set(&directory.User{UserNameKey: "old"}) },
-		"stale external id":    func(_ *State, o *Organization) { o.usersExt.Set(&directory.User{ExternalID: "old"}) },
-		"stale e-mail":         func(_ *State, o *Organization) { o.usersEmail.Set(emailRow{"old", user(o)}) },
-		"missing e-mail":       func(_ *State, o *Organization) { o.usersEmail.Delete(emailRow{"all@acme.example", user(o)}) },
-		"stale group name":     func(_ *State, o *Organization) { o.groupsName.Set(&directory.Group{DisplayNameKey: "old"}) },
-		"stale group external": func(_ *State, o *Organization) { o.groupsExt.Set(&directory.Group{ExternalID: "old"}) },
+		"user by name":         func(_ *State, o *Organization) { tree.Delete(&o.usersName, user(o)) },
+		"stale name":           func(_ *State, o *Organization) { tree.Set(&o.usersName, &directory.User{UserNameKey: "old"}) },
+		"stale external id":    func(_ *State, o *Organization) { tree.Set(&o.usersExt, &directory.User{ExternalID: "old"}) },
+		"stale e-mail":         func(_ *State, o *Organization) { tree.Set(&o.usersEmail, emailRow{"old", user(o)}) },
+		"missing e-mail":       func(_ *State, o *Organization) { tree.Delete(&o.usersEmail, emailRow{"all@acme.example", user(o)}) },
+		"stale group name":     func(_ *State, o *Organization) { tree.Set(&o.groupsName, &directory.Group{DisplayNameKey: "old"}) },
+		"stale group external": func(_ *State, o *Organization) { tree.Set(&o.groupsExt, &directory.Group{ExternalID: "old"}) },
 		"number not given":     func(_ *State, o *Organization) { o.next = 3 },
-		"one-way membership":   func(_ *State, o *Organization) { o.containers.Delete(container{member: 1, group: 6}) },
-		"stale container":      func(_ *State, o *Organization) { o.containers.Set(container{member: 3, group: 6}) },
+		"one-way membership":   func(_ *State, o *Organization) { tree.Delete(&o.containers, container{member: 1, group: 6}) },
+		"stale container":      func(_ *State, o *Organization) { tree.Set(&o.containers, container{member: 3, group: 6}) },
 		"member is nobody":     func(_ *State, o *Organization) { o.AddMember(6, 99, 0) },
 		"own member":           func(_ *State, o *Organization) { o.AddMember(6, 6, 0) },
 		"link of nobody":       func(s *State, o *Organization) { Links.Put(o, &directory.Link{Connection: "connection", User: "old"}) },
 		"slug":                 func(s *State, _ *Organization) { empty(&s.slugs) },
-		"stale domain":         func(s *State, _ *Organization) { s.domains.Set(nameRow{"old.example", "acme"}) },
-		"domain":               func(s *State, _ *Organization) { s.domains.Set(nameRow{"acme.example", "other"}) },
+		"stale domain":         func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"old.example", "acme"}) },
+		"domain":               func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"acme.example", "other"}) },
 		"session of the inactive": func(_ *State, o *Organization) {
 			u := *user(o)
 			u.Active = false
@@ -277,8 +277,8 @@ func FuzzRestore(f *testing.F) {
 
 // empty takes everything out of an index, for checks that must notice.
 func empty[T any](t *tree.Of[T]) {
-	for t.Len() > 0 {
-		t.PopMin()
+	for _, item := range slices.Collect((*t).All()) {
+		tree.Delete(t, item)
 	}
 }
 

@@ -34,7 +34,7 @@ func (x *syncIndex) has(seq uint64, ordinal uint32) bool {
 func (l *syncLog) link(row *syncRow) {
 	if l.index.has(row.seq, row.ordinal) {
 		for _, key := range l.show(row).Mentions() {
-			l.index.mentions.Set(syncMention{key, row})
+			tree.Set(&l.index.mentions, syncMention{key, row})
 		}
 	}
 }
@@ -43,7 +43,7 @@ func (l *syncLog) link(row *syncRow) {
 func (l *syncLog) unlink(row *syncRow) {
 	if l.index.has(row.seq, row.ordinal) {
 		for _, key := range l.show(row).Mentions() {
-			l.index.mentions.Delete(syncMention{key, row})
+			tree.Delete(&l.index.mentions, syncMention{key, row})
 		}
 	}
 }
@@ -52,17 +52,17 @@ func (l *syncLog) unlink(row *syncRow) {
 func (l *syncLog) mentioning(value string) (rows []*syncRow) {
 	x := &l.index
 	var added []syncMention
-	for row := range l.rows.From(&syncRow{seq: x.seq, ordinal: x.ordinal}) {
+	for row := range tree.From(l.rows, &syncRow{seq: x.seq, ordinal: x.ordinal}) {
 		for _, key := range l.show(row).Mentions() {
 			added = append(added, syncMention{key, row})
 		}
 		x.seq, x.ordinal = row.seq, row.ordinal+1
 	}
 	if len(added) > 0 {
-		x.mentions.Fill(added, func(m syncMention) uint64 { return tree.Rank(m.key) })
+		tree.Fill(&x.mentions, added, func(m syncMention) uint64 { return tree.Rank(m.key) })
 	}
 	key := directory.SearchKey(value)
-	for m := range x.mentions.From(syncMention{key, new(syncRow)}) {
+	for m := range tree.From(x.mentions, syncMention{key, new(syncRow)}) {
 		if m.key != key {
 			break
 		}

@@ -39,7 +39,8 @@ type table[P any] struct {
 
 	blank func() P
 	clone func(P) P
-	none  *set[P] // what is there before the first record
+	fresh func() *set[P] // It is not a method, so that packages that use a table do not compile its B-tree again.
+	none  *set[P]        // what is there before the first record
 }
 
 // index is one more order of a table's records.
@@ -61,6 +62,7 @@ func declare[T any](t table[*T]) *table[*T] {
 	for i, x := range t.indexes {
 		x.at = i
 	}
+	t.fresh = func() *set[*T] { return newSet(&t) }
 	t.none = t.fresh()
 	return &t
 }
@@ -115,7 +117,7 @@ func (o *Organization) own() *records { return &o.records }
 func (s *State) region() *records        { return &s.records }
 func (o *Organization) region() *records { return o.spanning }
 
-func (t *table[P]) fresh() *set[P] {
+func newSet[P any](t *table[P]) *set[P] {
 	s := &set[P]{rows: tree.New(t.order), indexes: make([]tree.Of[P], len(t.indexes))}
 	for i, x := range t.indexes {
 		s.indexes[i] = tree.New(x.less)
@@ -153,19 +155,19 @@ func (t *table[P]) write(r *records) *set[P] {
 
 // Put adds a record, or replaces the one that has its place in the table's order.
 func (t *table[P]) Put(at writer, record P) {
-	old, had := t.write(at.own()).rows.Set(record)
+	old, had := tree.Set(&t.write(at.own()).rows, record)
 	if had {
 		t.unlink(at, old, func(x *index[P]) bool { return x.has(record) && !x.less(old, record) && !x.less(record, old) })
 	}
 	for i, x := range t.indexes {
 		if x.has(record) {
-			t.holder(at, x).indexes[i].Set(record)
+			tree.Set(&t.holder(at, x).indexes[i], record)
 		}
 	}
 	if t.hashes != nil {
 		region := t.write(at.region())
 		for _, hash := range t.hashes(record) {
-			region.hashes.Set(hashRow{hash, record})
+			tree.Set(&region.hashes, hashRow{hash, record})
 		}
 	}
 }
@@ -173,7 +175,7 @@ func (t *table[P]) Put(at writer, record P) {
 // Delete removes a record and reports whether it was there. Of key only what orders the table counts.
 func (t *table[P]) Delete(at writer, key P) (old P, had bool) {
 	if old, had = t.get(at, key); had {
-		t.write(at.own()).rows.Delete(key)
+		tree.Delete(&t.write(at.own()).rows, key)
 		t.unlink(at, old, nil)
 	}
 	return old, had
@@ -183,13 +185,13 @@ func (t *table[P]) Delete(at writer, key P) (old P, had bool) {
 func (t *table[P]) unlink(at writer, old P, taken func(*index[P]) bool) {
 	for i, x := range t.indexes {
 		if x.has(old) && (taken == nil || !taken(x)) {
-			t.holder(at, x).indexes[i].Delete(old)
+			tree.Delete(&t.holder(at, x).indexes[i], old)
 		}
 	}
 	if t.hashes != nil {
 		region := t.write(at.region())
 		for _, hash := range t.hashes(old) {
-			region.hashes.Delete(hashRow{hash: hash})
+			tree.Delete(&region.hashes, hashRow{hash: hash})
 		}
 	}
 }
@@ -262,11 +264,11 @@ func (t *table[P]) find(at place, hash directory.Hash) (P, bool) {
 
 // all iterates in the table's order, and from begins with the first record that is not before key.
 func (t *table[P]) all(at place) iter.Seq[P]         { return t.in(at.own()).rows.All() }
-func (t *table[P]) from(at place, key P) iter.Seq[P] { return t.in(at.own()).rows.From(key) }
+func (t *table[P]) from(at place, key P) iter.Seq[P] { return tree.From(t.in(at.own()).rows, key) }
 
 // by returns the records in the order of an index, which is that of the place or spans it.
-func (t *table[P]) by(at place, x *index[P]) *tree.Of[P] {
-	return &t.in(at.own()).indexes[x.at]
+func (t *table[P]) by(at place, x *index[P]) tree.Of[P] {
+	return t.in(at.own()).indexes[x.at]
 }
 
 // due returns the first record whose time is over.

@@ -41,11 +41,11 @@ func (t *table[P]) faults(local bool) (faults []fault) {
 			fault{name + " is empty", func(s *State, o *Organization) { empty(of(s, o)) }},
 			fault{name + " has another record", func(s *State, o *Organization) {
 				rows := of(s, o)
-				first, ok := rows.Min()
+				first, ok := (*rows).Min()
 				if !ok {
 					panic("the sample has no such record")
 				}
-				rows.Set(copied(first))
+				tree.Set(rows, copied(first))
 			}})
 	}
 	if t.hashes != nil {
@@ -53,10 +53,7 @@ func (t *table[P]) faults(local bool) (faults []fault) {
 	}
 	if len(faults) > 0 {
 		faults = append(faults, fault{"a record is missing", func(s *State, o *Organization) {
-			rows := &t.write(at(s, o).own()).rows
-			for rows.Len() > 0 {
-				rows.PopMin()
-			}
+			empty(&t.write(at(s, o).own()).rows)
 		}})
 	}
 	return faults

@@ -92,15 +92,15 @@ func (t *tables) Organization(id directory.OrganizationID) (*Organization, bool)
 
 // OrganizationBySlug finds an organization by its slug.
 func (t *tables) OrganizationBySlug(slug string) (*Organization, bool) {
-	return t.named(&t.slugs, slug)
+	return t.named(t.slugs, slug)
 }
 
 // OrganizationByDomain finds the organization that a (folded) e-mail domain belongs to.
 func (t *tables) OrganizationByDomain(domain string) (*Organization, bool) {
-	return t.named(&t.domains, domain)
+	return t.named(t.domains, domain)
 }
 
-func (t *tables) named(names *tree.Of[nameRow], name string) (*Organization, bool) {
+func (t *tables) named(names tree.Of[nameRow], name string) (*Organization, bool) {
 	row, ok := names.Get(nameRow{name: name})
 	if !ok {
 		return nil, false

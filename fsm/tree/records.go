@@ -72,33 +72,33 @@ func (r *Records[T]) Set(record, old *T) {
 	if old != nil && r.head(old).Source != h.Source {
 		r.removeOrder(r.head(old))
 	}
-	r.ids.Set(idRow[T]{hashOf(h.ID), record})
-	if _, had := r.order.Set(orderRow[T]{h.Source, h.Active, h.Number, record}); !had {
+	Set(&r.ids, idRow[T]{hashOf(h.ID), record})
+	if _, had := Set(&r.order, orderRow[T]{h.Source, h.Active, h.Number, record}); !had {
 		r.counts[h.Source]++
 	}
 }
 
-// Fill adds many records at once.
-func (r *Records[T]) Fill(records []*T) {
+// FillRecords adds many records at once. It is a function for the same reason as Fill.
+func FillRecords[T any](r *Records[T], records []*T) {
 	ids, order := make([]idRow[T], len(records)), make([]orderRow[T], len(records))
 	for i, record := range records {
 		h := r.head(record)
 		ids[i], order[i] = idRow[T]{hashOf(h.ID), record}, orderRow[T]{h.Source, h.Active, h.Number, record}
 		r.counts[h.Source]++
 	}
-	r.ids.Fill(ids, func(row idRow[T]) uint64 { return row.hash })
-	r.order.Fill(order, func(row orderRow[T]) uint64 { return uint64(row.source)<<32 | uint64(row.number) })
+	Fill(&r.ids, ids, func(row idRow[T]) uint64 { return row.hash })
+	Fill(&r.order, order, func(row orderRow[T]) uint64 { return uint64(row.source)<<32 | uint64(row.number) })
 }
 
 // Delete removes a record.
 func (r *Records[T]) Delete(record *T) {
 	h := r.head(record)
-	r.ids.Delete(idRow[T]{hashOf(h.ID), record})
+	Delete(&r.ids, idRow[T]{hashOf(h.ID), record})
 	r.removeOrder(h)
 }
 
 func (r *Records[T]) removeOrder(h Head) {
-	if _, ok := r.order.Delete(orderRow[T]{source: h.Source, number: h.Number}); ok {
+	if _, ok := Delete(&r.order, orderRow[T]{source: h.Source, number: h.Number}); ok {
 		r.counts[h.Source]--
 	}
 }
@@ -118,7 +118,7 @@ func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
 // colliding finds a record whose id has the same hash as another one.
 func (r *Records[T]) colliding(id directory.ResourceID) (*T, bool) {
 	hash := hashOf(id)
-	for row := range r.ids.From(idRow[T]{hash: hash - 1}) {
+	for row := range From(r.ids, idRow[T]{hash: hash - 1}) {
 		if row.hash != hash {
 			break
 		}
@@ -138,7 +138,7 @@ func (r *Records[T]) Run(ids []directory.ResourceID) (numbers []directory.Number
 		return nil
 	}
 	h, gap := r.head(first), 0
-	for row := range r.order.From(orderRow[T]{source: h.Source, number: h.Number}) {
+	for row := range From(r.order, orderRow[T]{source: h.Source, number: h.Number}) {
 		if gap++; r.head(row.record).ID == ids[len(numbers)] {
 			numbers, gap = append(numbers, row.number), 0
 		}
@@ -178,7 +178,7 @@ func (r *Records[T]) Among(source directory.Source, numbers []directory.Number, 
 		}
 		return found
 	}
-	for row := range r.order.From(orderRow[T]{source: source, number: numbers[0]}) {
+	for row := range From(r.order, orderRow[T]{source: source, number: numbers[0]}) {
 		for len(numbers) > 0 && numbers[0] < row.number {
 			numbers = numbers[1:]
 		}
@@ -233,7 +233,7 @@ func (r *Records[T]) After(source directory.Source, n directory.Number) iter.Seq
 	if n == math.MaxUint32 {
 		return func(func(*T) bool) {}
 	}
-	return recordsOf(While(r.order.From(orderRow[T]{source: source, number: n + 1}),
+	return recordsOf(While(From(r.order, orderRow[T]{source: source, number: n + 1}),
 		func(row orderRow[T]) bool { return row.source == source }))
 }
 

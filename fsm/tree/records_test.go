@@ -12,13 +12,13 @@ func TestRecords_checkFindsFaults(t *testing.T) {
 	for name, sabotage := range map[string]func(*Records[directory.User]){
 		"nothing": func(*Records[directory.User]) {},
 		"another record by id": func(r *Records[directory.User]) {
-			r.ids.Set(idRow[directory.User]{hashOf("ada"), &directory.User{ID: "ada"}})
+			Set(&r.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: "ada"}})
 		},
 		"a stale id": func(r *Records[directory.User]) {
-			r.ids.Set(idRow[directory.User]{hashOf("bob"), &directory.User{ID: "bob"}})
+			Set(&r.ids, idRow[directory.User]{hashOf("bob"), &directory.User{ID: "bob"}})
 		},
 		"active in order only": func(r *Records[directory.User]) {
-			r.order.Set(orderRow[directory.User]{source: directory.SourceSCIM, active: true, number: 1, record: &directory.User{ID: "ada"}})
+			Set(&r.order, orderRow[directory.User]{source: directory.SourceSCIM, active: true, number: 1, record: &directory.User{ID: "ada"}})
 		},
 		"a wrong count": func(r *Records[directory.User]) { r.counts[directory.SourceSCIM]++ },
 	} {
@@ -58,7 +58,7 @@ func TestRecords_Among(t *testing.T) {
 func TestRecords_ByID_amongEqualHashes(t *testing.T) {
 	users := NewRecords(func(u *directory.User) Head { return Head{ID: u.ID} })
 	for i := range 200 { // more than one node holds
-		users.ids.Set(idRow[directory.User]{hashOf("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
+		Set(&users.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
 	}
 	if user, ok := users.ByID("ada"); ok {
 		t.Errorf("found %s", user.ID)

@@ -39,7 +39,7 @@ func (s *Shelves) Put(number directory.Number, line string) {
 	if end := strings.IndexByte(present.text[begin:], '\n'); end >= 0 {
 		rest = present.text[begin+end:]
 	}
-	s.all.Set(shelf{number / shelfSize, present.text[:begin] + line + rest})
+	Set(&s.all, shelf{number / shelfSize, present.text[:begin] + line + rest})
 }
 
 // Fill puts the lines of many numbers, which ascend, onto empty shelves.
@@ -50,7 +50,7 @@ func (s *Shelves) Fill(lines iter.Seq2[directory.Number, string]) {
 		for ; place < shelfSize-1; place++ {
 			text = append(text, '\n')
 		}
-		s.all.own().Load(shelf{present, string(text)})
+		Append(&s.all, shelf{present, string(text)})
 		text, place = text[:0], 0
 	}
 	for number, line := range lines {
@@ -73,7 +73,7 @@ func (s *Shelves) Fill(lines iter.Seq2[directory.Number, string]) {
 // Near iterates over the numbers above n that share a text in which a part stands: all whose lines hold it, and some others.
 func (s *Shelves) Near(part string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
-		for shelf := range s.all.From(shelf{number: (n + 1) / shelfSize}) {
+		for shelf := range From(s.all, shelf{number: (n + 1) / shelfSize}) {
 			if !contains(shelf.text, part) {
 				continue
 			}

@@ -9,23 +9,23 @@ import (
 func evens(n int) (set Of[int], all []int) {
 	set = New(func(a, b int) bool { return a < b })
 	for i := range n {
-		set.Set(2 * i)
+		Set(&set, 2*i)
 		all = append(all, 2*i)
 	}
 	return set, all
 }
 
 func TestFrom(t *testing.T) {
-	for _, n := range []int{0, 1, few - 1, few, few + 1, 20 * degree} {
+	for _, n := range []int{0, 1, batchSize - 1, batchSize, batchSize + 1, 20 * degree} {
 		set, all := evens(n)
 		for pivot := -1; pivot <= 2*n; pivot++ {
 			first, _ := slices.BinarySearch(all, pivot)
-			if got := slices.Collect(set.From(pivot)); !slices.Equal(got, all[first:]) {
+			if got := slices.Collect(From(set, pivot)); !slices.Equal(got, all[first:]) {
 				t.Fatalf("%d items, from %d: %v", n, pivot, got)
 			}
 		}
-		for end := range min(n, 2*few) {
-			if got := slices.Collect(While(set.From(0), func(item int) bool { return item < 2*end })); !slices.Equal(got, all[:end]) {
+		for end := range min(n, 2*batchSize) {
+			if got := slices.Collect(While(From(set, 0), func(item int) bool { return item < 2*end })); !slices.Equal(got, all[:end]) {
 				t.Fatalf("%d items, the first %d: %v", n, end, got)
 			}
 		}
@@ -37,12 +37,12 @@ func TestFill_sortsByRank(t *testing.T) {
 	texts := []string{"b", "", "abcdefg", "\xff", "ab", "abcdefgh", "Z", "ü"}
 	compared := 0
 	set := New(func(a, b string) bool { compared++; return a < b })
-	set.Fill(texts, Rank)
+	Fill(&set, texts, Rank)
 	if compared >= len(texts) {
 		t.Errorf("%d comparisons for %d texts of different ranks", compared, len(texts))
 	}
 	alike := []string{"abcdefgh3", "abcdefgh1", "abcdefgh2"}
-	set.Fill(alike, Rank)
+	Fill(&set, alike, Rank)
 	if got := slices.Collect(set.All()); !slices.Equal(got, slices.Sorted(slices.Values(append(texts, alike...)))) {
 		t.Errorf("the tree has %q", got)
 	}

@@ -70,7 +70,7 @@ func newConnectionSetCommand(n noun[api.Connection]) *cobra.Command {
 		}
 		body["enabled"] = !*disabled
 		if *id == "" {
-			if *id, err = n.connectionWith(cmd, args, body); err != nil {
+			if *id, err = n.target.connectionWith(cmd, args, body); err != nil {
 				return err
 			}
 		}

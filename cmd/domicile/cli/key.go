@@ -32,7 +32,7 @@ func newKeyRevokeCommand(n noun[api.KeyDescendant]) *cobra.Command {
 	return commandFor("revoke", o, "Revoke an API key, or sign out a browser", func(cmd *cobra.Command, args []string, in any) error {
 		// The key is revoked even without the list: a node of an earlier release does not have it.
 		created, listErr := call(n.target, cmd, api.Do.ListKeyDescendants, args, nil)
-		if err := n.send(cmd, o, args, in, nil); err != nil {
+		if err := n.target.send(cmd, o, args, in, nil); err != nil {
 			return err
 		}
 		if listErr != nil {
@@ -41,14 +41,14 @@ func newKeyRevokeCommand(n noun[api.KeyDescendant]) *cobra.Command {
 		out, message := cmd.OutOrStdout(), "Key "+args[0]+" is revoked."
 		switch cascade := cmd.Flag("cascade").Value.String() == "true"; {
 		case len(created.Descendants) == 0:
-			return n.Done(out, "%s", message)
+			return n.target.Done(out, "%s", message)
 		case cascade:
 			message += " So are the keys and setup links that it created."
 		default:
 			message += " The keys and setup links that it created still work; to revoke them, repeat the command with --cascade."
 		}
-		if !n.IsJSON() {
-			if err := n.Done(out, "%s", message); err != nil {
+		if !n.target.IsJSON() {
+			if err := n.target.Done(out, "%s", message); err != nil {
 				return err
 			}
 		}

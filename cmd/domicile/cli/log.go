@@ -22,10 +22,10 @@ func logOf[In, Out, T any](n noun[T], o api.Operation[In, Out], short string) *c
 			return Usagef("--limit must be a positive number, or 0 for all")
 		case !*csv:
 			return n.list(cmd, o.Row, args, query, *limit)
-		case cmd.Flags().Changed("limit") || n.IsJSON():
+		case cmd.Flags().Changed("limit") || n.target.IsJSON():
 			return Usagef("--csv writes all rows, and nothing but CSV: leave out --limit and --output")
 		}
-		return n.save(cmd, o.Row, args, query)
+		return n.target.save(cmd, o.Row, args, query)
 	})
 	limit = cmd.Flags().Int("limit", 50, "how many rows; 0: all")
 	csv = cmd.Flags().Bool("csv", false, "write all rows as CSV, for a spreadsheet")

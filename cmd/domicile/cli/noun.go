@@ -13,7 +13,7 @@ import (
 
 // noun defines how commands display one kind of resource. T is its type in the API.
 type noun[T any] struct {
-	*target
+	target   *target                    // It is not embedded, because the compiler would wrap all its methods for each T.
 	columns  string                     // of a list, see listed
 	none     string                     // printed for an empty list
 	computed map[string]func(*T) string // computed columns, by header
@@ -78,7 +78,7 @@ func say[In, Out any](t *target, verb string, o api.Operation[In, Out], short, s
 // show runs an operation that returns one resource, and prints it.
 func (n *noun[T]) show(cmd *cobra.Command, o api.Row, args []string, in any) error {
 	one := new(T)
-	if err := n.send(cmd, o, args, in, one); err != nil {
+	if err := n.target.send(cmd, o, args, in, one); err != nil {
 		return err
 	}
 	return n.print(cmd, one)
@@ -99,7 +99,7 @@ func (n *noun[T]) print(cmd *cobra.Command, one *T) error {
 
 // list prints the resources that match a query, at most limit of them; 0 is all.
 func (n *noun[T]) list(cmd *cobra.Command, o api.Row, args []string, query url.Values, limit int) error {
-	c, path, err := n.find(cmd, o, args)
+	c, path, err := n.target.find(cmd, o, args)
 	if err != nil {
 		return err
 	}

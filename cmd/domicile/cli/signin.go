@@ -32,7 +32,7 @@ func newSessionListCommand(n noun[api.PersonSession]) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := make(url.Values)
 		if *user != "" {
-			ids, err := n.users(cmd, args[0], *user)
+			ids, err := n.target.users(cmd, args[0], *user)
 			if err != nil {
 				return err
 			}

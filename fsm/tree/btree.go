@@ -1,0 +1,104 @@
+package tree
+
+import (
+	"iter"
+	"sync"
+
+	"github.com/tidwall/btree"
+)
+
+// bTree implements Of. It remembers where it last set and deleted an item, because logs grow at one end and shrink at the other, and
+// members arrive in order.
+type bTree[T any] struct {
+	items               *btree.BTreeG[T] // It is not embedded, because the compiler would generate a wrapper for each of its methods.
+	setHint, deleteHint btree.PathHint
+	published           uint64 // the value of publications when this copy was made
+}
+
+// degree is half the maximum number of items in a node. The first write after a publication copies one node on each level, so smaller
+// nodes are cheaper to write. Larger ones need less memory.
+const degree = 24
+
+// New returns an empty tree that is sorted by less.
+func New[T any](less func(a, b T) bool) Of[T] {
+	return &bTree[T]{items: btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})}
+}
+
+// copyMu serializes copies, because a copy modifies a marker in the original. Readers do not use that marker.
+var copyMu sync.Mutex
+
+func (t *bTree[T]) writable() Of[T] {
+	now := publications.Load()
+	if t.published == now {
+		return t
+	}
+	copyMu.Lock()
+	items := t.items.Copy()
+	copyMu.Unlock()
+	return &bTree[T]{items, t.setHint, t.deleteHint, now}
+}
+
+func (t *bTree[T]) set(item T) (T, bool)   { return t.items.SetHint(item, &t.setHint) }
+func (t *bTree[T]) delete(key T) (T, bool) { return t.items.DeleteHint(key, &t.deleteHint) }
+func (t *bTree[T]) load(item T)            { t.items.Load(item) }
+func (t *bTree[T]) less(a, b T) bool       { return t.items.Less(a, b) }
+
+func (t *bTree[T]) Len() int                  { return t.items.Len() }
+func (t *bTree[T]) Get(key T) (T, bool)       { return t.items.Get(key) }
+func (t *bTree[T]) GetAt(index int) (T, bool) { return t.items.GetAt(index) }
+func (t *bTree[T]) Min() (T, bool)            { return t.items.Min() }
+func (t *bTree[T]) Max() (T, bool)            { return t.items.Max() }
+
+func (t *bTree[T]) First(pivot T) (found T, ok bool) {
+	t.items.Ascend(pivot, func(item T) bool {
+		found, ok = item, true
+		return false
+	})
+	return found, ok
+}
+
+func (t *bTree[T]) Last(pivot T) (found T, ok bool) {
+	t.items.Descend(pivot, func(item T) bool {
+		found, ok = item, true
+		return false
+	})
+	return found, ok
+}
+
+func (t *bTree[T]) All() iter.Seq[T] {
+	return func(yield func(T) bool) { t.items.Scan(yield) }
+}
+
+func (t *bTree[T]) At(index int) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		if first, ok := t.items.GetAt(index); ok {
+			t.items.Ascend(first, yield)
+		}
+	}
+}
+
+func (t *bTree[T]) Backwards() iter.Seq[T] {
+	return func(yield func(T) bool) { t.items.Reverse(yield) }
+}
+
+func (t *bTree[T]) Before(pivot T) iter.Seq[T] {
+	return func(yield func(T) bool) { t.items.Descend(pivot, yield) }
+}
+
+func (t *bTree[T]) firstBatch(pivot T) (items [batchSize]T, n int) {
+	t.items.Ascend(pivot, func(item T) bool {
+		items[n] = item
+		n++
+		return n < batchSize
+	})
+	return items, n
+}
+
+func (t *bTree[T]) after(item T) func() (T, bool) {
+	cursor := t.items.Iter()
+	cursor.Seek(item)
+	return func() (T, bool) {
+		ok := cursor.Next()
+		return cursor.Item(), ok
+	}
+}
