@@ -68,7 +68,7 @@ race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a member's entry without its lock while the member's address changes (updateLastAppended); make test runs that test.
 # The random simulation would take minutes here; its scripted tests run.
 race: ## the concurrent packages under the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./console ./console/backup ./console/events ./console/jobs ./console/move ./console/recovery ./console/webhook ./httpapi/limit
+	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
 	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
@@ -198,7 +198,7 @@ upgrade: build ## every released commit taken to the present one, node by node, 
 
 .PHONY: bench
 bench: build etcd ## teams and roles of 100,000 people; load on a 3-node region beside bare gin, bare raft and etcd, interleaved
-	$(GO) test -run '^$$' -bench 'Access|Attributes' ./console/access ./console/events
+	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 
 .PHONY: etcd

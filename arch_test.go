@@ -60,9 +60,9 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	"console":       append([]string{"console/...", "fsm/feed", "scim/schema"}, serviceImports...), // the shape of what it hands over to the IdP
+	"admin":         append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...), // the shape of what it hands over to the IdP
 
-	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "console/...", "scim", "oidc", "console", "fsm/directory", "internal/..."},
+	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/..."},
 	"httpapi/limit": {},
 
 	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client: it knows a region by its API only
@@ -90,7 +90,7 @@ var libraries = []struct {
 	{"github.com/hashicorp/raft", []string{"fsm", "cluster", "cluster/..."}, "raft stays behind the Proposer"},
 	{"github.com/hashicorp/raft-boltdb", []string{"cluster/storage"}, "one package knows the files of the log"},
 	{"go.etcd.io/bbolt", []string{"cluster/storage"}, "one package knows the files of the log"},
-	{"github.com/minio/minio-go", []string{"console/backup"}, "one package knows buckets"},
+	{"github.com/minio/minio-go", []string{"admin/backup"}, "one package knows buckets"},
 	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror knows a database; nodes never write to one"},
 	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "one package handles passkeys"},
 	{"github.com/coreos/go-oidc", []string{"oidc", "oidc/provider"}, "one package checks ID tokens"},

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"testing"
 
-	"domicile/console/backup"
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
+	"domicile/admin/backup"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -24,7 +24,7 @@ import (
 func (o *office) keepBackups() string {
 	dir := o.t.TempDir()
 	o.parts.Backups = &backup.Store{
-		Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: consoletest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
+		Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 	}
 	o.renew(1)
 	return dir
@@ -115,7 +115,7 @@ func TestCreateBackup_refusals(t *testing.T) {
 
 // warningCrew is a crew whose nodes have warnings.
 type warningCrew struct {
-	*consoletest.Crew
+	*admintest.Crew
 	codes map[string][]string
 }
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/seal"
@@ -51,7 +51,7 @@ func TestAPI_badBodies(t *testing.T) {
 // TestConnectionRequests_wholeWay connects an organization as its owner and the operator do it.
 func TestConnectionRequests_wholeWay(t *testing.T) {
 	o := newOffice(t)
-	e, issuer := o.estate("acme"), consoletest.NewIssuer(t)
+	e, issuer := o.estate("acme"), admintest.NewIssuer(t)
 	const canary = "canary-3f9a"
 	as := func(session string, a ask) ask { a.session, a.site = session, "same-origin"; return a }
 	made := o.must(http.StatusCreated, as(e.owner, ask{method: "POST", path: e.path + "/connection-requests", body: `{` +
@@ -126,7 +126,7 @@ func TestConnectionRequests_wholeWay(t *testing.T) {
 
 func TestConnectionRequests_editedAtOnce(t *testing.T) {
 	o := newOffice(t)
-	e, issuer := o.estate("acme"), consoletest.NewIssuer(t)
+	e, issuer := o.estate("acme"), admintest.NewIssuer(t)
 	path := e.path + "/connection-requests/" + e.names["request"]
 	version := o.must(http.StatusOK, ask{method: "GET", path: path})["version"].(float64)
 	edit := func(client, method string, version float64) ask {
@@ -163,8 +163,8 @@ func TestConnectionRequests_editedAtOnce(t *testing.T) {
 func TestConnectionRequests_authorities(t *testing.T) {
 	o := newOffice(t)
 	e := o.estate("acme")
-	inside := consoletest.NewIssuer(t)
-	moved := consoletest.NewIssuer(t)
+	inside := admintest.NewIssuer(t)
+	moved := admintest.NewIssuer(t)
 	moved.Redirect(inside.URL + "/.well-known/openid-configuration")
 	for _, authority := range []string{
 		"http://169.254.169.254/latest", "http://10.0.0.1", "http://[64:ff9b::a9fe:a9fe]", "http://0.0.0.0", "file:///etc/passwd",

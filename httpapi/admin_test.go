@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -143,7 +143,7 @@ func TestTokens(t *testing.T) {
 }
 
 func TestConnections(t *testing.T) {
-	o, issuer := newOffice(t), consoletest.NewIssuer(t)
+	o, issuer := newOffice(t), admintest.NewIssuer(t)
 	path := o.organization("acme") + "/connections"
 	body := func(more string) string { return `{"issuer":"` + issuer.URL + `/","client_id":"domicile"` + more + `}` }
 	made := o.must(http.StatusCreated, ask{method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`)})

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/oidc"
@@ -20,7 +20,7 @@ import (
 // the present one nor the one before it, whatever an owner or an operator changes.
 func TestAttack44_secretStaysWithItsParty(t *testing.T) {
 	o := newOffice(t)
-	e, thief := o.estate("acme"), consoletest.NewIssuer(t)
+	e, thief := o.estate("acme"), admintest.NewIssuer(t)
 	path := e.path + "/connections/" + e.names["connection"]
 	held := func() *directory.Connection {
 		connection, ok := e.view().Connection(directory.ConnectionID(e.names["connection"]))

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/directory"
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
@@ -73,12 +73,12 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 // and so is the operator, who has to say that the provider is trusted before it comes into force.
 func TestAttack16_sharedAddressIsReviewed(t *testing.T) {
 	o := newOffice(t)
-	e, silent, honest := o.estate("acme"), consoletest.NewIssuer(t), consoletest.NewIssuer(t)
+	e, silent, honest := o.estate("acme"), admintest.NewIssuer(t), admintest.NewIssuer(t)
 	honest.Set("authorization_response_iss_parameter_supported", true)
 	warned := func(doc map[string]any) bool {
 		return strings.Contains(fmt.Sprint(doc["discovery"]), "shared_redirect_without_iss")
 	}
-	wish := func(issuer *consoletest.Issuer, shared bool) map[string]any {
+	wish := func(issuer *admintest.Issuer, shared bool) map[string]any {
 		return o.must(http.StatusCreated, ask{
 			method: "POST", path: e.path + "/connection-requests", session: e.owner,
 			body: fmt.Sprintf(`{"issuer":%q,"client_id":"second","client_secret":"hush","shared_redirect":%t}`, issuer.URL, shared),
@@ -246,7 +246,7 @@ func TestAttack25_addressInTheOwnTenant(t *testing.T) {
 // discovery document names one.
 func TestAttack26_authorityOfAllTenants(t *testing.T) {
 	o := newOffice(t)
-	e, issuer := o.estate("acme"), consoletest.NewIssuer(t)
+	e, issuer := o.estate("acme"), admintest.NewIssuer(t)
 	connection := e.path + "/connections/" + e.names["connection"]
 	request := e.path + "/connection-requests/" + e.names["request"]
 	refuse := func(t *testing.T, authority string) {

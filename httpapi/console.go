@@ -13,7 +13,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/console/ledger"
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/httpapi/pages"
 	"domicile/internal/api"

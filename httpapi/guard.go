@@ -6,7 +6,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/console"
+	"domicile/admin"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
@@ -41,7 +41,7 @@ func (a *server) judge(c *gin.Context, need api.Need) error {
 		return err
 	}
 	openapi.SetCaller(c, caller)
-	return console.Allow(api.At{Caller: caller, Organization: c.Param("id")}, need)
+	return admin.Allow(api.At{Caller: caller, Organization: c.Param("id")}, need)
 }
 
 // callerOf finds out who asks, whatever the request brings: a token or key, the cookie of a browser that a link opened, or the session

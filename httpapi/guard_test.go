@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -38,7 +38,7 @@ func (o *office) estate(slug string) *estate {
 		`"domains":["` + domain + `"],"root":{"email":"root@` + domain + `"},"break_glass":["help@` + domain + `"]}`})
 	e := &estate{office: o, slug: slug, id: directory.OrganizationID(made["id"].(string))}
 	e.path = organizationsPath + "/" + string(e.id)
-	issuer := consoletest.NewIssuer(o.t)
+	issuer := admintest.NewIssuer(o.t)
 	registration := func(client string) string {
 		return `"issuer":"` + issuer.URL + `","client_id":"` + client + `","client_secret":"hush"`
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 )
 
 const (
@@ -284,7 +284,7 @@ func TestSetupLinks(t *testing.T) {
 		t.Helper()
 		return o.must(want, ask{method: method, path: path, body: body, visit: cookie, site: "same-origin", contentType: "application/json"})
 	}
-	registration := `"issuer":"` + consoletest.NewIssuer(t).URL + `","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
+	registration := `"issuer":"` + admintest.NewIssuer(t).URL + `","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
 	request := as("POST", e.path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
 	if addresses := request["break_glass"].([]any); len(addresses) != 1 || addresses[0] != "help@acme.example" {
 		t.Errorf("the request takes the organization's break-glass addresses: %v", addresses)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/console/ledger"
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/seal"
 	"domicile/internal/ui"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/console/ledger"
+	"domicile/admin/ledger"
 	"domicile/httpapi/limit"
 	"domicile/internal/seal"
 	"domicile/internal/ui"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/console/phone"
+	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/text/texttest"

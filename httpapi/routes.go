@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"domicile/console"
+	"domicile/admin"
 	"domicile/httpapi/limit"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
@@ -133,8 +133,8 @@ func (a *server) signInRoutes() []route {
 		own(api.Do.ListOwnSessions.Row, a.listOwnSessions),
 		own(api.Do.EndOtherSessions.Row, a.endOtherSessions),
 		own(api.Do.EndOwnSession.Row, a.endOwnSession),
-		{http.MethodGet, console.EnterPath + ":secret", classSignIn, few(a.askLink), nil},
-		{http.MethodPost, console.EnterPath + ":secret", classSignIn, few(a.followLink), nil},
+		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, few(a.askLink), nil},
+		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, few(a.followLink), nil},
 		{http.MethodGet, ui.StaticRoot + ":file", classStatic, a.asset, nil},
 		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, a.brandAsset, nil},
 	}

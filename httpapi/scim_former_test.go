@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/console/phone"
+	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/oidc/apps"
 	"domicile/oidc/local"

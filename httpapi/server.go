@@ -14,10 +14,10 @@ import (
 	"github.com/gin-gonic/gin"
 	"go.opentelemetry.io/otel/trace"
 
-	"domicile/console"
-	"domicile/console/brand"
-	"domicile/console/ledger"
-	"domicile/console/phone"
+	"domicile/admin"
+	"domicile/admin/brand"
+	"domicile/admin/ledger"
+	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
 	"domicile/internal/telemetry"
@@ -33,7 +33,7 @@ import (
 type Deps struct {
 	SCIM    *scim.Engine
 	SignIn  *oidc.Service
-	Console *console.Service
+	Console *admin.Service
 	OAuth   *oauth.Service // nil: identity providers use bearer tokens only
 	Apps    *apps.Service  // nil: no application asks who is signed in
 	Local   *local.Service // nil: nobody signs in without an identity provider

@@ -5,7 +5,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/console/phone"
+	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
 	"domicile/httpapi/openapi"

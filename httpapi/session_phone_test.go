@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"domicile/console/phone"
+	"domicile/admin/phone"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/oidc/apps"

@@ -18,9 +18,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
 	"domicile/cmd/domicile/node/services/servicestest"
-	"domicile/console/consoletest"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/httpapi"
@@ -30,14 +30,14 @@ import (
 )
 
 // home is whose ledger a world has.
-var home = state.Identity{Region: consoletest.Identity.Region, Cluster: consoletest.Identity.Cluster}
+var home = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
 // world is a region of two nodes over a ledger in memory, behind one address. Everything is https, as in production, unless it is in
 // development. Who comes to it has a view of their own: an operator an office, an identity provider's people a tenant, a buyer a shop.
 type world struct {
 	t       testing.TB
 	ledger  *fsmtest.Ledger
-	crew    *consoletest.Crew
+	crew    *admintest.Crew
 	dns     *dnstest.Server
 	parts   services.Parts // of nodes that are made from now on
 	limited bool           // they count how often somebody asks
@@ -56,12 +56,12 @@ type world struct {
 
 func newWorld(t testing.TB, dev bool) *world {
 	t.Helper()
-	return newWorldOver(t, consoletest.NewLedger(t), dev)
+	return newWorldOver(t, admintest.NewLedger(t), dev)
 }
 
 func newWorldOver(t testing.TB, ledger *fsmtest.Ledger, dev bool) *world {
 	t.Helper()
-	w := &world{t: t, ledger: ledger, crew: consoletest.NewCrew("us-1", "us-2", "us-3"), dns: dnstest.New(t), logs: &logBuffer{}, roots: x509.NewCertPool()}
+	w := &world{t: t, ledger: ledger, crew: admintest.NewCrew("us-1", "us-2", "us-3"), dns: dnstest.New(t), logs: &logBuffer{}, roots: x509.NewCertPool()}
 	w.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		turn := w.turn.Load() // before the nodes are looked at: they were set before it was
 		w.nodes[turn].ServeHTTP(rw, r)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"domicile/console/ledger"
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/console"
-	"domicile/console/ledger"
+	"domicile/admin"
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
@@ -60,7 +60,7 @@ type Saying string
 
 // Trial is a sign-in that is only a test: a throw-away ledger, and the connection that is in force there.
 type Trial struct {
-	Ledger     *console.Trial
+	Ledger     *admin.Trial
 	Of         string // id of the request or connection that is tested
 	Connection string
 }
@@ -68,7 +68,7 @@ type Trial struct {
 // Visit is somebody's request for a page.
 type Visit struct {
 	context.Context
-	Console      *console.Service
+	Console      *admin.Service
 	Caller       api.Caller
 	Organization Organization // whose page it is; zero for one of the region
 	ID           string       // of what the page is about, as its path has it

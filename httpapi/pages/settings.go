@@ -3,7 +3,7 @@ package pages
 import (
 	"slices"
 
-	"domicile/console/ledger"
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )

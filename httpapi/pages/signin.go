@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"domicile/console/ledger"
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/idp"

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"domicile/console/events"
+	"domicile/admin/events"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )

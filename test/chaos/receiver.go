@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"domicile/console/events"
+	"domicile/admin/events"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/backup/backuptest"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup/backuptest"
 	"domicile/test/region"
 )
 

@@ -239,7 +239,7 @@ var notGenerated = []struct {
 		do.RemoveMember.Row, do.AllowMember.Row, do.KeepMember.Row, do.TransferLeader.Row, do.Reseal.Row,
 	}},
 	{"It follows the restore of a whole region, which undoes revocations by design. See docs/backup.md.", []api.Row{do.EndQuiet.Row}},
-	{"It needs a code or link from an email or a text message, or a passkey. See ./oidc/local and ./console/phone.", []api.Row{
+	{"It needs a code or link from an email or a text message, or a passkey. See ./oidc/local and ./admin/phone.", []api.Row{
 		do.MailSetup.Row, do.DeleteCredentials.Row, do.SendPhoneCode.Row, do.ConfirmOwnPhone.Row,
 	}},
 	{"The region's webhooks run the same methods as an organization's, which are generated.", []api.Row{

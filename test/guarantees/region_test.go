@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
+	"domicile/admin/backup"
 	"domicile/cmd/domicile/node/services"
 	"domicile/cmd/domicile/node/services/servicestest"
-	"domicile/console/backup"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"

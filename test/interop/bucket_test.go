@@ -19,8 +19,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"domicile/admin/backup"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup"
 	"domicile/test/port"
 	"domicile/test/region"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/admin/backup"
 	"domicile/cluster/storage"
-	"domicile/console/backup"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/admin/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )

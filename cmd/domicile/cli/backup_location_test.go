@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/admintest"
+	"domicile/admin/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/backup"
-	"domicile/console/consoletest"
 	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
@@ -133,7 +133,7 @@ func TestLocation_refusals(t *testing.T) {
 // withBackups gives a shell's region a backup directory. open is Store.Open.
 func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
 	return func(p *services.Parts) {
-		p.Backups = &backup.Store{Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: consoletest.Identity, Open: open}
+		p.Backups = &backup.Store{Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: admintest.Identity, Open: open}
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
 	"domicile/cmd/domicile/node/services/servicestest"
-	"domicile/console/consoletest"
 	"domicile/fsm/fsmtest"
 	"domicile/httpapi"
 	"domicile/internal/api"
@@ -36,7 +36,7 @@ func newShell(t *testing.T, changes ...func(*services.Parts)) *shell {
 	t.Helper()
 	t.Setenv("DOMICILE_URL", "")
 	t.Setenv("DOMICILE_TOKEN_FILE", "")
-	ledger, names := consoletest.NewLedger(t), dnstest.New(t)
+	ledger, names := admintest.NewLedger(t), dnstest.New(t)
 	parts := servicestest.Parts(t, ledger, names)
 	for _, change := range changes {
 		change(&parts)
@@ -176,7 +176,7 @@ func TestToken(t *testing.T) {
 }
 
 func TestConnection(t *testing.T) {
-	s, issuer := newShell(t), consoletest.NewIssuer(t)
+	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	if out := s.run("connection", "list", "acme"); out != "No connections.\n" {
 		t.Fatalf("an empty list is %q", out)

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/auditfile"
+	"domicile/admin/backup"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/auditfile"
-	"domicile/console/backup"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

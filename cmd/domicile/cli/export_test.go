@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/consoletest"
 	"domicile/internal/api"
 )
 
@@ -55,7 +55,7 @@ func newCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secr
 	s.json(&key, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:read")
 	var hook api.CreatedWebhook
 	s.json(&hook, "webhook", "create", "--of", "acme", "--name", "Product", "--to", "https://127.0.0.1:1/events")
-	s.run("connection", "set", "acme", "--issuer", consoletest.NewIssuer(t).URL, "--client-id", "domicile", "--client-secret-file", writeFile(t, "secret", "hush hush"))
+	s.run("connection", "set", "acme", "--issuer", admintest.NewIssuer(t).URL, "--client-id", "domicile", "--client-secret-file", writeFile(t, "secret", "hush hush"))
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 

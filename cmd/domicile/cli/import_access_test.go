@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/consoletest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
@@ -140,7 +140,7 @@ func TestImport_unverifiedRowWithoutIDCanBeRepeated(t *testing.T) {
 
 func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
-		p.Ledger = fsmtest.New(t, state.Identity{Region: consoletest.Identity.Region, Cluster: consoletest.Identity.Cluster}, command.NinthLevel)
+		p.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, command.NinthLevel)
 	})
 	s.run("org", "create", "acme")
 	report := s.imports(1, writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"), "--organization", "acme")

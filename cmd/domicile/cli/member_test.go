@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin"
+	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console"
-	"domicile/console/consoletest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -69,7 +69,7 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 }
 
 func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
-	crew := consoletest.NewCrew("us-1", "us-2", "us-3")
+	crew := admintest.NewCrew("us-1", "us-2", "us-3")
 	s := newShell(t, func(p *services.Parts) { p.Operator = crew })
 	s.fails(1, "nothing to decide", "member", "keep", "us-2", "--yes")
 	crew.Diverge("us-1", directory.DivergenceDisputed)
@@ -87,7 +87,7 @@ func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
 
 // surveyed is an operator with fixed members.
 type surveyed struct {
-	console.Operator
+	admin.Operator
 	members []directory.Member
 }
 

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/admintest"
+	"domicile/admin/backup"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/backup"
-	"domicile/console/consoletest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
@@ -202,7 +202,7 @@ func TestOrgRestore_everything(t *testing.T) {
 	place := t.TempDir()
 	s, _ := newCustomer(t, func(p *services.Parts) {
 		p.Backups = &backup.Store{
-			Place: backup.Directory{Path: place, AnyDisk: true}, Identity: consoletest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
+			Place: backup.Directory{Path: place, AnyDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 		}
 	})
 	s.run("team", "create", "acme", "--name", "Support")

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
 func TestProvider(t *testing.T) {
-	s, issuer := newShell(t), consoletest.NewIssuer(t)
+	s, issuer := newShell(t), admintest.NewIssuer(t)
 	if out := s.run("provider", "list"); out != "No providers.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
@@ -49,7 +49,7 @@ func TestProvider(t *testing.T) {
 }
 
 func TestConnection_algorithm(t *testing.T) {
-	s, issuer := newShell(t), consoletest.NewIssuer(t)
+	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	var made api.Connection
 	s.json(&made, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")

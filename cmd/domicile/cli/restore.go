@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/admin/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup"
 )
 
 func newRestoreCommand() *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/consoletest"
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -17,7 +17,7 @@ import (
 func squeezed(out string) string { return strings.Join(strings.Fields(out), " ") }
 
 func TestConnectionRequest(t *testing.T) {
-	s, issuer := newShell(t), consoletest.NewIssuer(t)
+	s, issuer := newShell(t), admintest.NewIssuer(t)
 	secret := writeFile(t, "secret", "canary-51c2\n")
 	s.run("org", "create", "acme", "--root-email", "root@acme.example")
 	if out := s.run("request", "list", "acme"); out != "No requests.\n" {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"domicile/console/auditfile"
+	"domicile/admin/auditfile"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 	"domicile/internal/textfile"

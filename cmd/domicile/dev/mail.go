@@ -10,9 +10,9 @@ import (
 
 	"github.com/emersion/go-smtp"
 
+	"domicile/admin/phone"
+	"domicile/admin/phone/phonetest"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/phone"
-	"domicile/console/phone/phonetest"
 	"domicile/internal/mail/mailtest"
 	"domicile/test/region"
 )

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"domicile/admin"
+	"domicile/admin/backup"
 	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console"
-	"domicile/console/backup"
 	"domicile/internal/api"
 	"domicile/internal/pause"
 )
@@ -38,7 +38,7 @@ func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error
 }
 
 // schedule connects the store to the ledger, and returns the job that takes scheduled backups; nil without a store.
-func (b *backups) schedule(cfg config.Config, o *observability, node *cluster.Node, service *console.Service) func(context.Context) error {
+func (b *backups) schedule(cfg config.Config, o *observability, node *cluster.Node, service *admin.Service) func(context.Context) error {
 	if b.store == nil {
 		return nil
 	}

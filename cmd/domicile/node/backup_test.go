@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/backup"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup"
 	"domicile/internal/api"
 	"domicile/internal/egress"
 )

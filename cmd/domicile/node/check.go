@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"time"
 
+	"domicile/admin/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup"
 	"domicile/internal/egress"
 	"domicile/internal/seal"
 )

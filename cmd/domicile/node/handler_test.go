@@ -3,8 +3,8 @@ package node
 import (
 	"testing"
 
+	"domicile/admin/jobs"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/jobs"
 )
 
 // The way out would end a logout before the job does: its defaults are for callers for whom somebody waits.

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"domicile/admin/brand"
+	"domicile/admin/jobs"
 	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/brand"
-	"domicile/console/jobs"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

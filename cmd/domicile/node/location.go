@@ -9,9 +9,9 @@ import (
 	"net/url"
 	"time"
 
+	"domicile/admin/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
-	"domicile/console/backup"
 	"domicile/internal/egress"
 	"domicile/internal/seal"
 )

@@ -18,10 +18,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"domicile/admin/jobs"
 	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/jobs"
 	"domicile/httpapi"
 	"domicile/internal/release"
 	"domicile/internal/telemetry"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"domicile/admin/phone"
 	"domicile/cluster"
-	"domicile/console/phone"
 	"domicile/fsm/directory"
 	"domicile/internal/mail"
 )

@@ -12,10 +12,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"domicile/console"
-	"domicile/console/backup"
-	"domicile/console/ledger"
-	"domicile/console/phone"
+	"domicile/admin"
+	"domicile/admin/backup"
+	"domicile/admin/ledger"
+	"domicile/admin/phone"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -44,7 +44,7 @@ type Ledger interface {
 // Parts are the dependencies of the services. All fields are required, unless their comment describes nil.
 type Parts struct {
 	Ledger   Ledger
-	Operator console.Operator
+	Operator admin.Operator
 	Keyring  *seal.Keyring
 	Identity seal.Identity
 	Region   directory.Region   // this one
@@ -79,7 +79,7 @@ type Parts struct {
 type Services struct {
 	Recorder *synclog.Recorder
 	SignIn   *oidc.Service
-	Console  *console.Service
+	Console  *admin.Service
 	Apps     *apps.Service
 	Local    *local.Service
 	HTTP     httpapi.Deps // for the handler in front of all services
@@ -112,7 +112,7 @@ func New(p Parts) (*Services, error) {
 	if p.Try == nil {
 		p.Try = fsm.DryRun
 	}
-	s.Console, err = console.New(console.Deps{
+	s.Console, err = admin.New(admin.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Operator: p.Operator, Keyring: p.Keyring, Identity: p.Identity, Region: p.Region,
 		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: p.Try, Refuses: s.SignIn.Refuses, Used: s.Recorder.Used, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
 		Others: slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()), Resources: engine, LocksOut: oidc.LocksOut,

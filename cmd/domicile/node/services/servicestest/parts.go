@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
-	"domicile/console/consoletest"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/internal/egress"
@@ -38,7 +38,7 @@ func Parts(t testing.TB, ledger *fsmtest.Ledger, names *dnstest.Server) services
 	}
 	regions := Regions()
 	return services.Parts{
-		Ledger: ledger, Operator: consoletest.NewCrew("us-1", "us-2", "us-3"), Keyring: seal.GenerateKeyring(), Identity: consoletest.Identity,
+		Ledger: ledger, Operator: admintest.NewCrew("us-1", "us-2", "us-3"), Keyring: seal.GenerateKeyring(), Identity: admintest.Identity,
 		Region: regions[0], Regions: regions, DNS: resolver,
 		Providers:     egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, Last: egresstest.Loopback(t)}),
 		OperatorToken: func() [32]byte { return seal.HashToken(OperatorToken) },

@@ -1,0 +1,255 @@
+package access
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"hash"
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// Difference is what a change of the settings changes for the people of an organization.
+type Difference struct {
+	People int // how many there are
+	Gain   int // how many get a team or a role, or a higher role, that they do not have
+	Lose   int // how many lose one, or get a lower one; somebody who does both counts twice
+	Owners int // how many owners there are afterwards, the root user among them; 0 if an organization is compared with itself
+	Teams  []TeamDifference
+	Roles  []RoleDifference
+	Page   []Person // the next Ask.Size people whose access changes
+	More   bool     // there are others after them
+	Digest string   // equal if, and only if, the same people gain and lose the same
+}
+
+// TeamDifference is what changes in a team.
+type TeamDifference struct {
+	ID         directory.TeamID
+	Name       string
+	New, Gone  bool
+	Gain, Lose int // people who join or become its administrators, and people who leave or stop being administrators
+}
+
+// RoleDifference is what changes for a role in the organization.
+type RoleDifference struct {
+	Role       directory.RoleID
+	Gain, Lose int
+}
+
+// Person is somebody whose access changes.
+type Person struct {
+	User          *directory.User
+	Before, After directory.Access
+}
+
+// Ask says which page of people a comparison gives.
+type Ask struct {
+	Size   int
+	Source directory.Source // of the last person of the page before; people come by source and number
+	Number directory.Number
+	Now    directory.Time
+}
+
+// turned reports whether a person is on an earlier page.
+func (a *Ask) turned(user *directory.User) bool {
+	return user.Source < a.Source || user.Source == a.Source && user.Number <= a.Number
+}
+
+// Compare derives what everybody may do before and after a change, which may convert people, or bring some and take others away. It keeps sums
+// for each team, and one page of people.
+func Compare(before, after *state.Organization, ask Ask) Difference {
+	c := comparison{
+		before: before, after: after, ask: ask, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
+	}
+	if before == after {
+		c.People = ledger.Count(before.AllUsers())
+		return c.done()
+	}
+	c.made()
+	for user := range before.AllUsers() {
+		c.person(&Person{User: user, Before: before.Access(user, ask.Now), After: accessOf(after, user.Number, ask.Now)})
+	}
+	for user := range after.AllUsers() {
+		if _, was := before.UserByNumber(user.Number); !was {
+			c.person(&Person{User: user, After: after.Access(user, ask.Now)})
+		}
+	}
+	return c.done()
+}
+
+// accessOf returns a user's access; it is empty if the user does not exist.
+func accessOf(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
+	user, there := o.UserByNumber(n)
+	if !there {
+		return directory.Access{}
+	}
+	return o.Access(user, now)
+}
+
+type comparison struct {
+	Difference
+	before *state.Organization
+	after  *state.Organization
+	ask    Ask
+	digest hash.Hash
+	teams  map[directory.TeamID]*TeamDifference
+	roles  map[directory.RoleID]*RoleDifference
+
+	gains, loses bool // of the current person
+}
+
+// made notes the teams that groups make by one of the two settings only.
+func (c *comparison) made() {
+	for group := range c.before.AllGroups() {
+		id, before := c.before.Rules().TeamOf(group)
+		other, after := c.after.Rules().TeamOf(group)
+		id = cmp.Or(id, other)
+		if _, kept := c.before.KeptTeam(id); before == after || kept {
+			continue
+		}
+		team := c.team(id)
+		team.New, team.Gone = after, before
+		fmt.Fprintf(c.digest, "%s %t\n", id, after)
+	}
+}
+
+func (c *comparison) team(id directory.TeamID) *TeamDifference {
+	team, ok := c.teams[id]
+	if !ok {
+		team = &TeamDifference{ID: id, Name: c.name(id)}
+		c.teams[id] = team
+	}
+	return team
+}
+
+// name is what a team will be called, or was if it will be gone.
+func (c *comparison) name(id directory.TeamID) string {
+	kept, stays := c.after.KeptTeam(id)
+	if group, ok := c.before.GroupOfTeam(id); ok && (!stays || c.after.Rules().Makes(group)) {
+		return group.DisplayName
+	}
+	if !stays {
+		return c.before.TeamName(id)
+	}
+	return kept.Name
+}
+
+func (c *comparison) person(p *Person) {
+	c.People++
+	c.gains, c.loses = false, false
+	before, after := byID(p.Before.Teams), byID(p.After.Teams)
+	for len(before) > 0 || len(after) > 0 {
+		switch {
+		case len(after) == 0 || len(before) > 0 && before[0].ID < after[0].ID:
+			c.change(p, before[0].ID, before[0].Role, "")
+			before = before[1:]
+		case len(before) == 0 || after[0].ID < before[0].ID:
+			c.change(p, after[0].ID, "", after[0].Role)
+			after = after[1:]
+		default:
+			c.change(p, before[0].ID, before[0].Role, after[0].Role)
+			before, after = before[1:], after[1:]
+		}
+	}
+	c.rolesOf(p)
+	if p.After.Role == directory.RoleOwner {
+		c.Owners++
+	}
+	if c.gains {
+		c.Gain++
+	}
+	if c.loses {
+		c.Lose++
+	}
+	switch {
+	case !c.gains && !c.loses || c.ask.turned(p.User):
+	case len(c.Page) < c.ask.Size:
+		c.Page = append(c.Page, *p)
+	default:
+		c.More = true
+	}
+}
+
+func byID(teams []directory.TeamAccess) []directory.TeamAccess {
+	slices.SortFunc(teams, func(a, b directory.TeamAccess) int { return cmp.Compare(a.ID, b.ID) })
+	return teams
+}
+
+// change notes a person's role in a team before and after; none is empty.
+func (c *comparison) change(p *Person, id directory.TeamID, before, after directory.RoleID) {
+	if before == after {
+		return
+	}
+	team := c.team(id)
+	if after.Rank() > before.Rank() {
+		team.Gain++
+		c.gains = true
+	} else {
+		team.Lose++
+		c.loses = true
+	}
+	fmt.Fprintf(c.digest, "%d %s %s %s\n", p.User.Number, id, before, after)
+}
+
+// rolesOf notes a person's roles in the organization before and after. Of the ranked ones, a higher one instead of another is no loss.
+func (c *comparison) rolesOf(p *Person) {
+	before, after := p.Before.Role, p.After.Role
+	c.gains = c.gains || after.Rank() > before.Rank()
+	c.loses = c.loses || after.Rank() < before.Rank()
+	if before != after {
+		c.lose(p, before)
+		c.gain(p, after)
+	}
+	for _, role := range p.Before.Roles {
+		if !slices.Contains(p.After.Roles, role) {
+			c.lose(p, role)
+			c.loses = true
+		}
+	}
+	for _, role := range p.After.Roles {
+		if !slices.Contains(p.Before.Roles, role) {
+			c.gain(p, role)
+			c.gains = true
+		}
+	}
+}
+
+func (c *comparison) lose(p *Person, role directory.RoleID) {
+	if role != directory.RoleMember { // which everybody has
+		c.role(role).Lose++
+		fmt.Fprintf(c.digest, "%d -%s\n", p.User.Number, role)
+	}
+}
+
+func (c *comparison) gain(p *Person, role directory.RoleID) {
+	if role != directory.RoleMember {
+		c.role(role).Gain++
+		fmt.Fprintf(c.digest, "%d +%s\n", p.User.Number, role)
+	}
+}
+
+func (c *comparison) role(id directory.RoleID) *RoleDifference {
+	role, ok := c.roles[id]
+	if !ok {
+		role = &RoleDifference{Role: id}
+		c.roles[id] = role
+	}
+	return role
+}
+
+func (c *comparison) done() Difference {
+	for _, team := range c.teams {
+		c.Teams = append(c.Teams, *team)
+	}
+	slices.SortFunc(c.Teams, func(a, b TeamDifference) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	for _, role := range c.roles {
+		c.Roles = append(c.Roles, *role)
+	}
+	slices.SortFunc(c.Roles, func(a, b RoleDifference) int { return cmp.Compare(a.Role, b.Role) })
+	c.Digest = hex.EncodeToString(c.digest.Sum(nil)[:16])
+	return c.Difference
+}

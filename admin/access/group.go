@@ -1,0 +1,70 @@
+package access
+
+import (
+	"context"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// ListGroups returns a page of the groups that the identity provider sent, by name. Errors: KindInvalid, KindNotFound.
+func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) (api.Groups, error) {
+	size, after, err := ledger.Bounds(in.Paging)
+	if err != nil {
+		return api.Groups{}, err
+	}
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.Groups{}, err
+	}
+	prefix, search := directory.Fold(in.Prefix), directory.Fold(strings.TrimSpace(in.Search))
+	key, number, _ := strings.Cut(after, "\x00")
+	_, last, _ := directory.ParsePair(number)
+	all := func(yield func(*directory.Group) bool) {
+		for group := range o.GroupsFromName(prefix) {
+			if !strings.HasPrefix(group.DisplayNameKey, prefix) {
+				return
+			}
+			if group.Source == directory.SourceSCIM && directory.Like(group.DisplayNameKey, search) && !yield(group) {
+				return
+			}
+		}
+	}
+	rows := ledger.Where(all, func(group *directory.Group) bool {
+		return group.DisplayNameKey > key || group.DisplayNameKey == key && group.Number > directory.Number(last)
+	})
+	groups, next := ledger.Take(rows, size, func(g *directory.Group) string {
+		return g.DisplayNameKey + "\x00" + directory.Pair(0, uint32(g.Number))
+	})
+	return api.Groups{NextPage: next, Total: ledger.Count(all), Groups: ledger.Each(groups, func(g *directory.Group) api.Group { return showGroup(o, g) })}, nil
+}
+
+// showGroup says what a group leads to by the rules in force.
+func showGroup(o *state.Organization, g *directory.Group) api.Group {
+	shown := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID}
+	if imported, ok := o.Imported(g.ID); ok {
+		shown.SCIMID = imported.SCIMID
+	}
+	for member := range o.MembersOf(g.Number) {
+		shown.Members++
+		if _, isGroup := o.GroupByNumber(member); isGroup {
+			shown.Nested++
+		}
+	}
+	leads := o.Rules().LeadsTo(g)
+	for _, mapping := range leads.Teams {
+		team, ok := Find(o, mapping.Team)
+		if ok {
+			shown.Teams = append(shown.Teams, api.GroupTeam{
+				Group: string(g.ID), Name: g.DisplayName, Team: string(team.ID), TeamName: team.Name, Role: string(mapping.Role),
+			})
+		}
+	}
+	for _, role := range leads.Roles {
+		shown.Roles = append(shown.Roles, string(role))
+	}
+	return shown
+}

@@ -1,0 +1,113 @@
+package access
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// Filter asks for people by what follows from an organization's facts.
+type Filter struct {
+	Team directory.TeamID // empty: whichever
+	Role directory.RoleID // empty: whichever
+}
+
+// Passes reports whether somebody has the role and is in the team.
+func (f Filter) Passes(o *state.Organization, user *directory.User, now directory.Time) bool {
+	if f == (Filter{}) {
+		return true
+	}
+	access := o.Access(user, now)
+	return (f.Team == "" || slices.ContainsFunc(access.Teams, func(t directory.TeamAccess) bool { return t.ID == f.Team })) &&
+		(f.Role == "" || access.Role == f.Role || slices.Contains(access.Roles, f.Role))
+}
+
+// Candidates iterates over few people among whom are all that pass, in the order of their numbers, from the first above after.
+func (f Filter) Candidates(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
+	if f.Team != "" {
+		return Members(o, f.Team, after, now)
+	}
+	return people(holdersOf(o, f.Role), after)
+}
+
+// holdersOf returns what may give people a role in the organization.
+func holdersOf(o *state.Organization, role directory.RoleID) []source {
+	if role == o.Rules().DefaultRole() {
+		return []source{func(n directory.Number) iter.Seq[*directory.User] {
+			return ledger.Where(o.UsersMentioning("", n), func(u *directory.User) bool { return u.Active })
+		}}
+	}
+	var sources []source
+	add := func(numbers func(n directory.Number) iter.Seq[directory.Number]) {
+		sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] { return active(o, numbers(n)) })
+	}
+	for _, mapping := range o.Rules().Settings().InForce().Roles {
+		if group, ok := o.GroupByOrigin(mapping.Group); ok && mapping.Role == role {
+			for _, members := range inGroup(o) {
+				add(func(n directory.Number) iter.Seq[directory.Number] { return members(group.Number, n) })
+			}
+		}
+	}
+	if root, ok := o.RootUser(); ok && role == directory.RoleOwner {
+		add(func(n directory.Number) iter.Seq[directory.Number] {
+			return ledger.Where(slices.Values([]directory.Number{root.Number}), func(number directory.Number) bool { return number > n })
+		})
+	}
+	add(func(n directory.Number) iter.Seq[directory.Number] {
+		return func(yield func(directory.Number) bool) {
+			for grant := range o.GrantsAfter(n) {
+				if grant.Team == "" && grant.Role == role && !yield(grant.User) {
+					return
+				}
+			}
+		}
+	})
+	return sources
+}
+
+// Called finds a team by its id, or by a name that no other one has. Errors: KindInvalid with the field.
+func Called(o *state.Organization, field, name string) (Team, error) {
+	if team, ok := Find(o, directory.TeamID(name)); ok {
+		return team, nil
+	}
+	key := directory.Fold(name)
+	for team := range Teams(o, key) {
+		switch {
+		case team.Key != key:
+		case team.Twin:
+			return Team{}, directory.Errorf(directory.KindInvalid, field, "several teams are called %q: say which by its id", team.Name)
+		default:
+			return team, nil
+		}
+		break
+	}
+	return Team{}, directory.Errorf(directory.KindInvalid, field, "there is no team %q", directory.Cut(name, 128))
+}
+
+// Invitation reads the teams and roles that an invited person will get. Errors: KindInvalid with the field; KindForbidden for more than the
+// caller has.
+func Invitation(o *state.Organization, at api.At, in *api.NewUser) (command.Invitation, error) {
+	invitation := command.Invitation{Expires: timeOf(in.Expires), Confirmed: in.Confirm}
+	role := directory.RoleID(in.Role)
+	switch {
+	case in.Confirm && !at.Authority.May(api.Owner):
+		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner may confirm this")
+	case role != "" && role != directory.RoleMember:
+		invitation.Grants = append(invitation.Grants, command.Grant{Role: role})
+	}
+	for _, invited := range in.Teams {
+		team, err := Called(o, "teams", invited.Team)
+		if err != nil {
+			return invitation, err
+		}
+		role := directory.RoleID(cmp.Or(invited.Role, string(directory.RoleMember)))
+		invitation.Grants = append(invitation.Grants, command.Grant{Team: team.ID, Role: role})
+	}
+	return invitation, nil
+}

@@ -1,0 +1,249 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+func (s *Service) showTeam(o *state.Organization, team *Team) api.Team {
+	shown := nameTeam(o, team)
+	shown.Members = s.sizes.in(o, team.ID, s.now())
+	return shown
+}
+
+// nameTeam is showTeam without a look at the members.
+func nameTeam(o *state.Organization, team *Team) api.Team {
+	shown := api.Team{ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.Twin}
+	shown.ReferenceID = o.ReferenceID(directory.OfTeam, string(team.ID))
+	if team.Group != nil {
+		shown.Source, shown.Group = "group", &api.UserGroup{ID: string(team.Group.ID), DisplayName: team.Group.DisplayName}
+	}
+	return shown
+}
+
+// ListTeams returns a page of teams, by name. Errors: KindInvalid, KindNotFound.
+func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (api.Teams, error) {
+	size, after, err := ledger.Bounds(in.Paging)
+	if err != nil {
+		return api.Teams{}, err
+	}
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.Teams{}, err
+	}
+	prefix, search := directory.Fold(in.Prefix), directory.Fold(strings.TrimSpace(in.Search))
+	key, id, _ := strings.Cut(after, "\x00")
+	all := func(yield func(Team) bool) {
+		for team := range candidates(o, prefix, in.ReferenceID) {
+			if !strings.HasPrefix(team.Key, prefix) {
+				return
+			}
+			if directory.Like(team.Key, search) && !yield(team) {
+				return
+			}
+		}
+	}
+	rows := ledger.Where(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
+	teams, next := ledger.Take(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
+	return api.Teams{NextPage: next, Total: ledger.Count(all), Teams: ledger.Each(teams, func(t Team) api.Team {
+		if in.Names {
+			return nameTeam(o, &t)
+		}
+		return s.showTeam(o, &t)
+	})}, nil
+}
+
+// candidates are the teams from a folded name on, or the one with a reference id.
+func candidates(o *state.Organization, from string, reference *string) iter.Seq[Team] {
+	if reference == nil {
+		return Teams(o, from)
+	}
+	return func(yield func(Team) bool) {
+		id, _ := o.ByReferenceID(directory.OfTeam, *reference)
+		if team, ok := Find(o, directory.TeamID(id)); ok {
+			yield(team)
+		}
+	}
+}
+
+// team finds the team that an operation is about, for those who may manage it: administrators of the organization, and its own.
+func (s *Service) team(ctx context.Context, at api.At) (*state.Organization, Team, error) {
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return nil, Team{}, err
+	}
+	id := directory.TeamID(at.ID)
+	if !at.Authority.May(api.Administrator) && !s.manages(o, at.User, id) {
+		return nil, Team{}, directory.Errorf(directory.KindForbidden, "", "only administrators of the organization or the team may do this")
+	}
+	team, ok := Find(o, id)
+	if !ok {
+		return nil, Team{}, ledger.None("team", at.ID)
+	}
+	return o, team, nil
+}
+
+// manages reports whether somebody is an administrator of a team.
+func (s *Service) manages(o *state.Organization, person string, id directory.TeamID) bool {
+	user, ok := o.User(directory.ResourceID(person))
+	return ok && slices.ContainsFunc(o.Access(user, s.now()).Teams, func(t directory.TeamAccess) bool {
+		return t.ID == id && t.Role == directory.RoleAdministrator
+	})
+}
+
+// GetTeam finds a team. Errors: KindNotFound, KindForbidden.
+func (s *Service) GetTeam(ctx context.Context, at api.At, _ api.None) (api.Team, error) {
+	o, team, err := s.team(ctx, at)
+	if err != nil {
+		return api.Team{}, err
+	}
+	return s.showTeam(o, &team), nil
+}
+
+// CreateTeam makes a team by hand. Errors: KindInvalid with the field, KindConflict where another one has the name, KindTooLarge.
+func (s *Service) CreateTeam(ctx context.Context, at api.At, in api.TeamFields) (api.Team, error) {
+	id := directory.TeamID(strings.ReplaceAll(s.newID(), "-", ""))
+	return s.putTeam(ctx, at, id, 0, &in)
+}
+
+// UpdateTeam renames a team. Errors: as for CreateTeam; KindForbidden where a group names it.
+func (s *Service) UpdateTeam(ctx context.Context, at api.At, in api.Patch[api.TeamFields]) (shown api.Team, err error) {
+	err = ledger.UntilFresh(func() error {
+		_, team, err := s.team(ctx, at)
+		if err != nil {
+			return err
+		}
+		if team.Kept == nil {
+			team.Kept = new(directory.Team)
+		}
+		chosen, err := ledger.Onto(in, api.TeamFields(team.TeamFields))
+		if err != nil {
+			return err
+		}
+		shown, err = s.putTeam(ctx, at, team.ID, team.Kept.Version, &chosen)
+		return err
+	})
+	return shown, err
+}
+
+func (s *Service) putTeam(ctx context.Context, at api.At, id directory.TeamID, version uint64, in *api.TeamFields) (api.Team, error) {
+	next := directory.Team{ID: id, TeamFields: directory.TeamFields(*in)}
+	next.Name = strings.TrimSpace(next.Name)
+	next.NameKey = directory.Fold(next.Name)
+	if err := cmp.Or(directory.ValidateText("name", next.Name), next.Validate()); err != nil {
+		return api.Team{}, err
+	}
+	if _, err := s.Propose(ctx, at, &command.PutTeam{ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey}); err != nil {
+		return api.Team{}, err
+	}
+	at.ID, at.Authority = string(id), api.Operator // a caller who may create it may read it
+	return s.GetTeam(ctx, at, api.None{})
+}
+
+// DeleteTeam removes a team that was made by hand. Errors: KindNotFound, KindForbidden where a group makes it, KindConflict while groups
+// lead to it.
+func (s *Service) DeleteTeam(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, at, &command.DeleteTeam{ID: directory.TeamID(at.ID)})
+	return api.None{}, err
+}
+
+// ListMembers returns a page of the people in a team, and why each is there. Errors: KindInvalid, KindNotFound, KindForbidden.
+func (s *Service) ListMembers(ctx context.Context, at api.At, in api.Paging) (api.TeamMembers, error) {
+	size, number, err := ledger.ByNumber(in)
+	if err != nil {
+		return api.TeamMembers{}, err
+	}
+	o, team, err := s.team(ctx, at)
+	if err != nil {
+		return api.TeamMembers{}, err
+	}
+	telling := tell(o)
+	users, next := ledger.Take(Members(o, team.ID, directory.Number(number), s.now()), size,
+		func(u *directory.User) string { return ledger.Number(uint32(u.Number)) })
+	return api.TeamMembers{NextPage: next, Members: ledger.Each(users, func(u *directory.User) api.TeamMember {
+		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}
+		for _, t := range o.Access(u, s.now()).Teams {
+			if t.ID == team.ID {
+				member.Role, member.Why = string(t.Role), telling.reasons(t.Why)
+			}
+		}
+		return member
+	})}, nil
+}
+
+// PutMember makes a person a member of a team, or changes the member's role. The request names the person by id or by address: an
+// administrator of one team cannot list people to find an id. Errors: KindInvalid with the field, KindNotFound, KindForbidden, KindConflict for an override
+// of a role that does not exist.
+func (s *Service) PutMember(ctx context.Context, at api.At, in api.Given) (api.UserAccess, error) {
+	o, _, err := s.team(ctx, at)
+	if err != nil {
+		return api.UserAccess{}, err
+	}
+	at.Below = idOf(o, at.Below)
+	grant := command.Grant{
+		User: directory.ResourceID(at.Below), Team: directory.TeamID(at.ID), Override: in.Override,
+		Role: directory.RoleID(cmp.Or(in.Role, string(directory.RoleMember))), Expires: timeOf(in.Expires),
+	}
+	return s.changeGrants(ctx, at, at.Below, &command.ChangeGrants{Put: []command.Grant{grant}})
+}
+
+// idOf finds the id of somebody who is called by user name, or by an address that nobody else has.
+func idOf(o *state.Organization, name string) string {
+	if _, ok := o.User(directory.ResourceID(name)); ok {
+		return name
+	}
+	key := directory.Fold(strings.TrimSpace(name))
+	if user, ok := o.UserByName(key); ok {
+		return string(user.ID)
+	}
+	if users := slices.Collect(o.UsersByEmail(key)); len(users) == 1 {
+		return string(users[0].ID)
+	}
+	return name
+}
+
+// RemoveMember takes away what somebody was given in a team by hand. Errors: KindNotFound, KindForbidden; KindConflict where groups keep
+// the person in the team.
+func (s *Service) RemoveMember(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	o, team, err := s.team(ctx, at)
+	if err != nil {
+		return api.None{}, err
+	}
+	given := command.Grant{User: directory.ResourceID(at.Below), Team: team.ID}
+	override := given
+	override.Override = true
+	after, err := s.changeGrants(ctx, at, at.Below, &command.ChangeGrants{Drop: []command.Grant{given, override}})
+	if err != nil {
+		return api.None{}, err
+	}
+	for _, t := range after.Teams {
+		if t.ID != string(team.ID) {
+			continue
+		}
+		for _, why := range t.Why {
+			if why.Group != nil {
+				return api.None{}, directory.Errorf(directory.KindConflict, "",
+					"what was given by hand is gone; group %q of %s still puts the person in the team: remove them there",
+					why.Group.DisplayName, o.Record().PrincipalName())
+			}
+		}
+	}
+	return api.None{}, nil
+}
+
+func (s *Service) changeGrants(ctx context.Context, at api.At, user string, change *command.ChangeGrants) (api.UserAccess, error) {
+	if _, err := s.Propose(ctx, at, change); err != nil {
+		return api.UserAccess{}, err
+	}
+	at.ID = user
+	return s.OfUser(ctx, at, api.None{})
+}

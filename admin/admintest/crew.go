@@ -1,0 +1,133 @@
+package admintest
+
+import (
+	"context"
+	"io"
+	"slices"
+	"sync"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// Crew is a console.Operator without a cluster: its nodes are names in a list. Its backups are not encrypted.
+type Crew struct {
+	mu      sync.Mutex
+	members []directory.Member // guarded by mu
+	fault   error              // guarded by mu
+}
+
+// NewCrew makes a crew of voters; the first leads and is the node that is asked.
+func NewCrew(names ...string) *Crew {
+	c := new(Crew)
+	for i, name := range names {
+		c.members = append(c.members, directory.Member{
+			ID: name + "-1", Node: name, Address: name + ".internal:7946", Voter: true, Leader: i == 0, Self: i == 0,
+		})
+	}
+	return c
+}
+
+// Fail makes everything but Members answer with an error; nil ends it.
+func (c *Crew) Fail(err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.fault = err
+}
+
+// Survey implements console.Operator: everybody is up.
+func (c *Crew) Survey(context.Context) []directory.Member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	members := slices.Clone(c.members)
+	for i := range members {
+		members[i].State = directory.MemberUp
+	}
+	return members
+}
+
+// Diverge sets what a member reports about its data.
+func (c *Crew) Diverge(name string, divergence directory.Divergence) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
+}
+
+// Keep implements console.Operator: the other members that differ are excluded.
+func (c *Crew) Keep(_ context.Context, id, _ string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	kept := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
+	switch {
+	case kept < 0:
+		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+	case c.members[kept].Divergence == directory.DivergenceNone:
+		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide")
+	}
+	c.members[kept].Divergence = directory.DivergenceNone
+	for i, member := range c.members {
+		if member.Divergence != directory.DivergenceNone {
+			c.members[i].Divergence = directory.DivergenceExcluded
+		}
+	}
+	return nil
+}
+
+// HandOver implements console.Operator: unless one is named, the next in the list leads.
+func (c *Crew) HandOver(_ context.Context, to string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.fault != nil {
+		return c.fault
+	}
+	if len(c.members) < 2 {
+		return directory.Errorf(directory.KindConflict, "", "no other member has a vote")
+	}
+	i := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Leader })
+	next := (i + 1) % len(c.members)
+	if to != "" {
+		next = slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == to || m.Node == to })
+	}
+	if next < 0 {
+		return directory.Errorf(directory.KindNotFound, "to", "there is no member %q", to)
+	}
+	c.members[i].Leader = false
+	c.members[next].Leader = true
+	return nil
+}
+
+// Remove implements console.Operator.
+func (c *Crew) Remove(_ context.Context, id, _ string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.fault != nil {
+		return c.fault
+	}
+	i := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
+	if i < 0 {
+		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
+	}
+	if len(c.members) == 1 {
+		return directory.Errorf(directory.KindConflict, "", "%s has the only vote", id)
+	}
+	c.members = slices.Delete(c.members, i, i+1)
+	return nil
+}
+
+// Backup implements console.Operator. An injected error occurs halfway through.
+func (c *Crew) Backup(w io.Writer, view *state.View) error {
+	if err := view.Snapshot(w); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.fault
+}
+
+// Describe implements console.Operator: a crew has nothing to report.
+func (c *Crew) Describe(context.Context, directory.Member, int) ([]byte, error) {
+	return []byte("{}"), nil
+}
+
+// Sign implements console.Operator: a crew has no certificate, so its texts stay as they are.
+func (c *Crew) Sign(text []byte) ([]byte, error) { return text, nil }

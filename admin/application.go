@@ -1,0 +1,163 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// showApplication returns everything but the secret.
+func (s *Service) showApplication(a *directory.Application) api.Application {
+	fields := api.ApplicationFields(a.ApplicationFields)
+	fields.Algorithm = a.KeyUse().Algorithm()
+	return api.Application{
+		ID: string(a.ID), ApplicationFields: fields, Public: a.Public(), Rotating: a.Rotating(), Issuer: s.deps.Region.URL + directory.PathIssuer,
+		Created: a.Created.UTC(), Modified: a.Modified.UTC(),
+	}
+}
+
+// chooseForApplication gives an application the chosen fields, if it can have them.
+func chooseForApplication(at api.At, a *directory.Application, in *api.ApplicationFields) error {
+	if err := ledger.MayList(at, in.Attributes, a.Attributes); err != nil {
+		return err
+	}
+	a.ApplicationFields = directory.ApplicationFields(*in)
+	a.Name, a.Description = strings.TrimSpace(a.Name), strings.TrimSpace(a.Description)
+	if a.Algorithm == directory.AlgorithmEC {
+		a.Algorithm = "" // as older releases write it
+	}
+	return cmp.Or(directory.ValidateText("name", a.Name), directory.ValidateText("description", a.Description), a.Validate())
+}
+
+// createApplication registers one of the SaaS company's own applications in the region. Its secret is given here and never
+// again; a public one has none. Errors: KindInvalid with the field; KindTooLarge when there are too many.
+func (s *Service) createApplication(ctx context.Context, at api.At, in api.NewApplication) (api.CreatedApplication, error) {
+	a := &directory.Application{ID: directory.ApplicationID(s.deps.NewID())}
+	var secret seal.Secret
+	if !in.Public {
+		secret, a.SecretHash = s.mintApplicationSecret()
+	}
+	if err := chooseForApplication(at, a, &in.ApplicationFields); err != nil {
+		return api.CreatedApplication{}, err
+	}
+	if err := s.putApplication(ctx, at, a); err != nil {
+		return api.CreatedApplication{}, err
+	}
+	return api.CreatedApplication{Application: s.showApplication(a), Secret: api.Secret(secret.Reveal())}, nil
+}
+
+// getApplication finds an application. Errors: KindNotFound.
+func (s *Service) getApplication(ctx context.Context, at api.At, _ api.None) (api.Application, error) {
+	a, err := s.application(ctx, at)
+	if err != nil {
+		return api.Application{}, err
+	}
+	return s.showApplication(a), nil
+}
+
+func (s *Service) application(ctx context.Context, at api.At) (*directory.Application, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return nil, err
+	}
+	a, ok := view.Application(directory.ApplicationID(at.ID))
+	if !ok {
+		return nil, directory.Errorf(directory.KindNotFound, "", "there is no application %q", at.ID)
+	}
+	return a, nil
+}
+
+// listApplications returns the region's applications, oldest first.
+func (s *Service) listApplications(ctx context.Context, _ api.At, _ api.None) (api.Applications, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Applications{}, err
+	}
+	all := slices.SortedStableFunc(view.Applications(), func(a, b *directory.Application) int { return cmp.Compare(a.Created, b.Created) })
+	return api.Applications{Applications: ledger.Each(all, s.showApplication)}, nil
+}
+
+// updateApplication changes the named fields of an application; its secret stays. Errors: KindInvalid with the field,
+// KindNotFound.
+func (s *Service) updateApplication(ctx context.Context, at api.At, in api.Patch[api.ApplicationFields]) (api.Application, error) {
+	return s.changeApplication(ctx, at, func(a *directory.Application) error {
+		chosen, err := ledger.Onto(in, api.ApplicationFields(a.ApplicationFields))
+		if err != nil {
+			return err
+		}
+		return chooseForApplication(at, a, &chosen)
+	})
+}
+
+// rotateApplicationSecret gives an application a new secret, this once. The one before stays good until finishApplicationRotation.
+// Errors: KindNotFound; KindConflict for a public application, and while a rotation is under way.
+func (s *Service) rotateApplicationSecret(ctx context.Context, at api.At, _ api.None) (api.CreatedApplication, error) {
+	secret, hash := s.mintApplicationSecret()
+	a, err := s.changeApplication(ctx, at, func(a *directory.Application) error {
+		switch {
+		case a.Public():
+			return directory.Errorf(directory.KindConflict, "", "a public application has no secret")
+		case a.Rotating():
+			return directory.Errorf(directory.KindConflict, "", "the last rotation of this secret is not finished")
+		}
+		a.SecretHash, a.PreviousHash = hash, a.SecretHash
+		return nil
+	})
+	return api.CreatedApplication{Application: a, Secret: api.Secret(secret.Reveal())}, err
+}
+
+// finishApplicationRotation ends the overlap: the secret before is refused as soon as this applies. Where no rotation is under way
+// it changes nothing. Errors: KindNotFound.
+func (s *Service) finishApplicationRotation(ctx context.Context, at api.At, _ api.None) (api.Application, error) {
+	return s.changeApplication(ctx, at, func(a *directory.Application) error {
+		a.PreviousHash = directory.Hash{}
+		return nil
+	})
+}
+
+// deleteApplication removes an application: nobody signs in to it any more, and its tokens are refused. Errors: KindNotFound.
+func (s *Service) deleteApplication(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, at, &command.DeleteApplication{ID: directory.ApplicationID(at.ID)})
+	return api.None{}, err
+}
+
+// changeApplication changes a copy of the present record, again while others are faster.
+func (s *Service) changeApplication(ctx context.Context, at api.At, change func(*directory.Application) error) (api.Application, error) {
+	var next directory.Application
+	err := ledger.UntilFresh(func() error {
+		present, err := s.application(ctx, at)
+		if err != nil {
+			return err
+		}
+		next = *present
+		if err := change(&next); err != nil {
+			return err
+		}
+		return s.putApplication(ctx, at, &next)
+	})
+	if err != nil {
+		return api.Application{}, err
+	}
+	return s.showApplication(&next), nil
+}
+
+// putApplication writes an application over the version that it has.
+func (s *Service) putApplication(ctx context.Context, at api.At, a *directory.Application) error {
+	result, err := s.Propose(ctx, at, &command.PutApplication{
+		ID: a.ID, ExpectVersion: a.Version, SecretHash: a.SecretHash, PreviousHash: a.PreviousHash, ApplicationFields: a.ApplicationFields,
+	})
+	a.Created, a.Modified, a.Version = result.Created, result.Modified, result.Version
+	return err
+}
+
+func (s *Service) mintApplicationSecret() (seal.Secret, directory.Hash) {
+	return seal.MintToken("dom_" + s.deps.Region.ID + "_app_")
+}

@@ -1,0 +1,240 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"domicile/admin/auditfile"
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// listAudit returns a page of an audit log, of an organization's or the region's own, newest first. Rows that are pushed out between two
+// pages are missing. Errors: KindInvalid, KindNotFound.
+func (s *Service) listAudit(ctx context.Context, at api.At, in api.AuditQuery) (api.Audit, error) {
+	size, older, err := ledger.NewestFirst(in.Paging)
+	if err != nil {
+		return api.Audit{}, err
+	}
+	log, all, err := s.auditRows(ctx, at, &in)
+	if err != nil {
+		return api.Audit{}, err
+	}
+	rest := ledger.Where(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
+	rows, next := ledger.Take(rest, size, func(row *directory.AuditRow) string { return directory.Pair(row.Seq, row.Ordinal) })
+	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: ledger.Each(rows, log.show)}, nil
+}
+
+// saveAudit returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
+func (s *Service) saveAudit(ctx context.Context, at api.At, in api.AuditQuery) (api.Download, error) {
+	log, rows, err := s.auditRows(ctx, at, &in)
+	if err != nil {
+		return api.Download{}, err
+	}
+	return sheetOf("audit.csv", ledger.Show(rows, log.show)), nil
+}
+
+// exportAudit returns a whole log as a file that can be verified. Errors: KindNotFound.
+func (s *Service) exportAudit(ctx context.Context, at api.At, _ api.None) (api.Download, error) {
+	_, newestFirst, err := s.auditRows(ctx, at, new(api.AuditQuery))
+	if err != nil {
+		return api.Download{}, err
+	}
+	rows := slices.Collect(newestFirst)
+	slices.Reverse(rows)
+	file, err := auditfile.Write(at.Organization, slices.Values(rows))
+	if err == nil {
+		file, err = s.deps.Operator.Sign(file)
+	}
+	return api.FileOf("audit.jsonl", file), err
+}
+
+// auditLog is the audit log of an organization, or of the region.
+type auditLog struct {
+	view   *state.View
+	o      *state.Organization // nil: the region's
+	gone   map[string]string   // see teamsGone
+	oldest *time.Time          // row; nil: there is none
+}
+
+// auditRows returns the rows that a query is about, newest first.
+func (s *Service) auditRows(ctx context.Context, at api.At, q *api.AuditQuery) (*auditLog, iter.Seq[*directory.AuditRow], error) {
+	then, err := within(q.Period)
+	if err != nil {
+		return nil, nil, err
+	}
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return nil, nil, err
+	}
+	log, rows, first := &auditLog{view: view}, view.RegionAudit(), view.RegionAuditFrom(0)
+	if at.Organization != "" {
+		if log.o, err = ledger.Find(view, at); err != nil {
+			return nil, nil, err
+		}
+		rows, first, log.gone = log.o.Audit(), log.o.AuditFrom(0), teamsGone(log.o)
+	}
+	log.oldest = firstOf(first, func(row *directory.AuditRow) directory.Time { return row.At })
+	about := func(*directory.AuditRow) bool { return true }
+	if q.User != "" {
+		about = log.about(q.User, rows)
+	}
+	event, search := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*"), directory.Fold(strings.TrimSpace(q.Search))
+	return log, ledger.Where(rows, func(row *directory.AuditRow) bool {
+		return then(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) && about(row) &&
+			(search == "" || log.says(row, search))
+	}), nil
+}
+
+// about returns the test for what somebody did, or what was done to them.
+func (l *auditLog) about(asked string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
+	if l.o == nil { // who acts on the region has no name but the ledger's
+		return func(row *directory.AuditRow) bool { return row.Actor == asked || row.Subject == asked }
+	}
+	either := func(row *directory.AuditRow, is func(directory.ResourceID, ...string) bool) bool {
+		_, actor, _ := strings.Cut(row.Actor, ":")
+		names := []string{row.Subject}
+		for _, c := range row.Changes {
+			if strings.HasPrefix(row.Event, "user.") {
+				names = append(names, c.Old, c.New)
+			}
+		}
+		return is(directory.ResourceID(actor), actor) || is(directory.ResourceID(row.Subject), names...)
+	}
+	exactly, alike := personCalled(l.o, asked), personCalled(l.o, asked)
+	return ledger.Exactly(rows, func(row *directory.AuditRow) bool { return either(row, exactly.is) },
+		func(row *directory.AuditRow) bool { return either(row, alike.may) })
+}
+
+// says reports whether a row has a folded text in any name, address or value, or in what was changed.
+func (l *auditLog) says(row *directory.AuditRow, key string) bool {
+	texts := []string{row.Actor, row.Event, row.Subject, row.Detail, string(row.Organization)}
+	for _, c := range row.Changes {
+		texts = append(texts, c.Field, c.Old, c.New)
+	}
+	for _, m := range l.mentions(row) {
+		texts = append(texts, m.Name)
+	}
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(directory.Fold(text), key) })
+}
+
+func (l *auditLog) show(row *directory.AuditRow) api.AuditRow {
+	shown := api.AuditRow{
+		ID: directory.Pair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Detail: row.Detail,
+		Organization: string(row.Organization), Mentions: l.mentions(row),
+	}
+	for _, c := range row.Changes {
+		shown.Changes = append(shown.Changes, api.AuditChange{Field: c.Field, Old: c.Old, New: c.New})
+	}
+	_, actor, _ := strings.Cut(row.Actor, ":")
+	for _, m := range shown.Mentions {
+		if m.ID == actor {
+			shown.ActorName = m.Name
+		}
+		if m.ID == row.Subject {
+			shown.SubjectName = m.Name
+		}
+	}
+	return shown
+}
+
+// mentions finds what the ids in a row stand for.
+func (l *auditLog) mentions(row *directory.AuditRow) []api.Mention {
+	if l.o != nil {
+		return mentionsIn(l.view, l.o, row, l.gone)
+	}
+	mentions := []api.Mention{}
+	_, actor, _ := strings.Cut(row.Actor, ":")
+	for _, id := range []string{actor, row.Subject} {
+		if key, ok := l.view.Key("", directory.KeyID(id)); ok {
+			mentions = append(mentions, api.Mention{ID: id, Kind: "key", Name: key.Name})
+		}
+		if webhook, ok := l.view.Webhook("", directory.WebhookID(id)); ok {
+			mentions = append(mentions, api.Mention{ID: id, Kind: "webhook", Name: webhook.Name})
+		}
+		if application, ok := l.view.Application(directory.ApplicationID(id)); ok {
+			mentions = append(mentions, api.Mention{ID: id, Kind: "application", Name: application.Name})
+		}
+	}
+	return mentions
+}
+
+// teamsGone returns the last names of deleted teams, by their ids, as far as the log has them.
+func teamsGone(o *state.Organization) map[string]string {
+	gone := make(map[string]string)
+	for row := range o.Audit() {
+		if row.Event == "team.deleted" {
+			gone[row.Subject] = row.Detail
+		}
+	}
+	return gone
+}
+
+// mentionsIn finds what the ids in a row stand for.
+func mentionsIn(view *state.View, o *state.Organization, row *directory.AuditRow, gone map[string]string) []api.Mention {
+	mentions := []api.Mention{}
+	if seq, err := strconv.ParseUint(row.Subject, 10, 64); err == nil && strings.HasPrefix(row.Event, "loss.") {
+		if _, ok := o.Loss(seq); ok {
+			mentions = append(mentions, api.Mention{ID: row.Subject, Kind: "loss"})
+		}
+	}
+	texts := []string{row.Actor, row.Subject, row.Detail}
+	for _, change := range row.Changes {
+		if change.Field == "key_created_by" {
+			texts = append(texts, change.New)
+		}
+	}
+	for _, text := range texts {
+		for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,:", r) }) {
+			if kind, name := nameOf(view, o, word); kind != "" {
+				mentions = append(mentions, api.Mention{ID: word, Kind: kind, Name: name})
+			} else if name, ok := gone[word]; ok {
+				mentions = append(mentions, api.Mention{ID: word, Kind: "deleted_team", Name: name})
+			}
+		}
+	}
+	return mentions
+}
+
+// nameOf finds what has an id; an empty kind: nothing has.
+func nameOf(view *state.View, o *state.Organization, id string) (kind, name string) {
+	if user, ok := o.User(directory.ResourceID(id)); ok {
+		return "user", cmp.Or(user.DisplayName, user.UserName)
+	}
+	if deleted, ok := o.DeletedUser(directory.ResourceID(id)); ok {
+		return "deleted_user", cmp.Or(deleted.User.DisplayName, deleted.User.UserName)
+	}
+	if group, ok := o.Group(directory.ResourceID(id)); ok {
+		return "group", group.DisplayName
+	}
+	if name := o.TeamName(directory.TeamID(id)); name != "" {
+		return "team", name
+	}
+	if connection, ok := o.Connection(directory.ConnectionID(id)); ok {
+		return "connection", cmp.Or(connection.Name, connection.Issuer)
+	}
+	if request, ok := o.ConnectionRequest(directory.ConnectionRequestID(id)); ok {
+		asked := over(o, request)
+		return "connection_request", cmp.Or(asked.Name, asked.Issuer)
+	}
+	if token, ok := o.Token(directory.TokenID(id)); ok {
+		return "token", token.Name
+	}
+	if client, ok := o.SCIMClient(directory.SCIMClientID(id)); ok {
+		return "client", client.Name
+	}
+	if key, ok := view.Key(o.Record().ID, directory.KeyID(id)); ok {
+		return "key", key.Name
+	}
+	if webhook, ok := view.Webhook(o.Record().ID, directory.WebhookID(id)); ok {
+		return "webhook", webhook.Name
+	}
+	return "", ""
+}

@@ -1,0 +1,129 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"domicile/admin/backup/backuptest"
+	"domicile/internal/egress"
+)
+
+func bucketConfig(server *backuptest.Server) BucketConfig {
+	return BucketConfig{
+		Endpoint: server.URL, Name: backuptest.Bucket, Prefix: "eu/", AccessKey: backuptest.AccessKey, SecretKey: "made-up",
+		Transport: egress.New(egress.Config{Kind: egress.ToBackup, AllowLoopback: true, AllowHTTP: true}).HTTP().Transport,
+	}
+}
+
+func bucketWorld(t *testing.T, c BucketConfig) *world {
+	t.Helper()
+	bucket, err := NewBucket(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newWorld(bucket)
+}
+
+func TestBucket_objectLock(t *testing.T) {
+	w := bucketWorld(t, bucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
+	w.runHours(t, 1)
+	if files := w.files(t); len(files) != 1 {
+		t.Errorf("the bucket has %q", files)
+	}
+}
+
+// minio-go recognizes Google by the host name. The transport connects to the imitation, whatever the name.
+func TestBucket_google(t *testing.T) {
+	server := backuptest.New(t, backuptest.Options{Google: true})
+	transport := server.Client().Transport.(*http.Transport).Clone()
+	transport.TLSClientConfig.ServerName = "127.0.0.1"
+	transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
+	}
+	defer transport.CloseIdleConnections()
+	c := bucketConfig(server)
+	c.Endpoint, c.Transport = "https://storage.googleapis.com", transport
+	w := bucketWorld(t, c)
+	w.runHours(t, 4)
+	if files := w.files(t); len(files) != 3 {
+		t.Errorf("the bucket has %q", files)
+	}
+}
+
+func TestBucket_warnsAboutDeleteMarkers(t *testing.T) {
+	for _, versioned := range []bool{false, true} {
+		w := bucketWorld(t, bucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: versioned})))
+		w.Retention.Hours = 0
+		if w.runHours(t, 1); w.log.Len() > 0 {
+			t.Errorf("before the first deletion: %s", &w.log)
+		}
+		w.runHours(t, 2)
+		if got, want := strings.Count(w.log.String(), "lifecycle rule"), map[bool]int{true: 1}[versioned]; got != want {
+			t.Errorf("versioned %t: %d warnings, want %d", versioned, got, want)
+		}
+	}
+}
+
+func TestBucket_namesTheCause(t *testing.T) {
+	server, denying := backuptest.New(t, backuptest.Options{}), backuptest.New(t, backuptest.Options{})
+	denying.Denied.Store(true)
+	hangUp := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer hangUp.Close()
+	for want, change := range map[string]func(*BucketConfig){
+		"the bucket does not exist": func(c *BucketConfig) { c.Name = "another" },
+		"rejects the credentials":   func(c *BucketConfig) { c.AccessKey = "another" },
+		"lack a permission":         func(c *BucketConfig) { c.Endpoint = denying.URL },
+		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
+		"backup.s3.allow_private":   func(c *BucketConfig) { c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTP().Transport },
+	} {
+		c := bucketConfig(server)
+		change(&c)
+		w := bucketWorld(t, c)
+		_, listed := w.List(t.Context())
+		_, opened := w.Place.Open(t.Context(), markName)
+		for _, err := range []error{listed, opened} {
+			if err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, fs.ErrNotExist) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+		}
+	}
+}
+
+func TestBucket_interruptedListIsNotEmpty(t *testing.T) {
+	w := bucketWorld(t, bucketConfig(backuptest.New(t, backuptest.Options{})))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if names, err := w.Place.List(ctx); err == nil {
+		t.Errorf("listed %q", names)
+	}
+}
+
+// recorder is a transport that sends nothing.
+type recorder struct{ host string }
+
+func (r *recorder) RoundTrip(req *http.Request) (*http.Response, error) {
+	r.host = req.URL.Host
+	return &http.Response{StatusCode: http.StatusForbidden, Body: http.NoBody}, nil
+}
+
+func TestBucket_callsTheHostsInTheManual(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/backup.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, endpoint := range []string{"https://s3.eu-central-1.amazonaws.com", "https://storage.googleapis.com"} {
+		var r recorder
+		_, _ = bucketWorld(t, BucketConfig{Endpoint: endpoint, Name: "my-bucket", Transport: &r}).List(t.Context())
+		host := "`" + strings.NewReplacer("my-bucket", "BUCKET", "eu-central-1", "REGION").Replace(r.host) + "`"
+		if !strings.Contains(r.host, ".") || !strings.Contains(string(manual), host) {
+			t.Errorf("for %s the manual does not name %s", endpoint, host)
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"domicile/admin/backup"
+	"domicile/admin/recovery"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// progressInterval is the pause between two lines of progress. It keeps proxies from closing the connection during a long backup.
+const progressInterval = 2 * time.Second
+
+// createBackup takes a backup into the region's backup location.
+func (s *Service) createBackup(ctx context.Context, at api.At, _ api.None) (api.Download, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Download{}, err
+	}
+	if view.QuietSince() != 0 {
+		return api.Download{}, directory.Errorf(directory.KindConflict, "", "a region in quiet mode writes no backups, because it may be a drill: domicile quiet end")
+	}
+	// Listing has a short timeout, so an unreachable location fails within seconds.
+	if _, err := recovery.List(ctx, s.deps.Backups); err != nil {
+		return api.Download{}, err
+	}
+	return api.Download{Flush: true, Write: func(ctx context.Context, to io.WriteCloser) error {
+		return s.addBackup(ctx, at, json.NewEncoder(to))
+	}}, nil
+}
+
+// addBackup takes the backup, and reports its progress and its result.
+func (s *Service) addBackup(ctx context.Context, at api.At, out *json.Encoder) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var size atomic.Uint64
+	var made backup.Backup
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		made, err = s.deps.Backups.Add(ctx, s.deps.Now(), func(ctx context.Context, to io.WriteCloser) error {
+			download, err := s.getBackup(ctx, at, api.None{})
+			if err != nil {
+				return err
+			}
+			return download.Write(ctx, &counter{to, &size})
+		})
+		done <- err
+	}()
+	ticker := time.NewTicker(progressInterval)
+	defer ticker.Stop()
+	for began := false; ; began = true {
+		select {
+		case <-ticker.C:
+			if err := out.Encode(api.BackupProgress{Size: size.Load()}); err != nil {
+				return err
+			}
+		case err := <-done:
+			if err == nil {
+				return out.Encode(api.BackupProgress{Size: size.Load(), Backup: new(api.Backup(made))})
+			}
+			if began { // The status was sent, so only a line can carry the cause.
+				_ = out.Encode(api.BackupProgress{Size: size.Load(), Error: err.Error()})
+			}
+			return addError(err)
+		}
+	}
+}
+
+// addError translates an error of Store.Add for the API.
+func addError(err error) error {
+	if _, ok := errors.AsType[*backup.EarlierError](err); ok {
+		return directory.Errorf(directory.KindConflict, "", "no backup was taken: %s", err)
+	}
+	if errors.Is(err, backup.ErrBusy) {
+		return directory.Unavailable(10*time.Second, nil, "this node is making another backup")
+	}
+	if known, ok := errors.AsType[*directory.Error](err); ok {
+		return known
+	}
+	return recovery.Unavailable(err)
+}

@@ -1,0 +1,403 @@
+package admin_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"domicile/admin/admintest"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+func fields(issuer *admintest.Issuer) api.NewConnection {
+	return api.NewConnection{
+		Registration: api.Registration{Issuer: issuer.URL, ClientID: "domicile", Scopes: []string{"groups"}}, ClientSecret: "hush",
+	}
+}
+
+// connection returns what the ledger has of one.
+func (h *harness) connection(t *testing.T, org, id string) *directory.Connection {
+	t.Helper()
+	c, ok := h.stored(org).Connection(directory.ConnectionID(id))
+	if !ok {
+		t.Fatalf("the ledger has no connection %q", id)
+	}
+	return c
+}
+
+// secrets opens a connection's client secrets, the newest and the one before, at the place where they must have been sealed.
+func (h *harness) secrets(t *testing.T, org, id string) (open [2]string) {
+	t.Helper()
+	c := h.connection(t, org, id)
+	for i, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
+		if len(sealed) == 0 {
+			continue
+		}
+		secret, err := h.keyring.Open(seal.Place{Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret"}, sealed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		open[i] = secret.Reveal()
+	}
+	return open
+}
+
+func (h *harness) wantSecrets(t *testing.T, org, id, newest, before string) {
+	t.Helper()
+	if got := h.secrets(t, org, id); got != [2]string{newest, before} {
+		t.Fatalf("the client secrets are %q", got)
+	}
+}
+
+func TestPutConnection(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	if made.Discovery.TokenEndpoint != issuer.URL+"/token" || made.AuthMethod != "client_secret_basic" || made.Created.Unix() == 0 || !made.Enabled {
+		t.Fatalf("made %+v with %+v", made, made.Discovery)
+	}
+	h.wantSecrets(t, org, made.ID, "hush", "")
+
+	kept := fields(issuer)
+	kept.ClientSecret, kept.Enabled, kept.AuthMethod = "", new(false), "client_secret_post"
+	run(t, h, api.Do.ReplaceConnection, at(org, made.ID), kept)
+	got := run(t, h, api.Do.GetConnection, at(org, made.ID))
+	if got.Enabled || got.AuthMethod != "client_secret_post" || got.Created != made.Created {
+		t.Fatalf("kept %+v", got)
+	}
+	h.wantSecrets(t, org, made.ID, "hush", "")
+
+	if all := run(t, h, api.Do.ListConnections, at(org)).Connections; len(all) != 1 {
+		t.Fatalf("listed %v", all)
+	}
+	run(t, h, api.Do.DeleteConnection, at(org, made.ID))
+	refused(t, h, api.Do.DeleteConnection, at(org, made.ID), directory.KindNotFound, "")
+	refused(t, h, api.Do.GetConnection, at(org, made.ID), directory.KindNotFound, "")
+}
+
+func TestAttack44_connectionKeepsNoSecretForAnother(t *testing.T) {
+	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	for name, change := range map[string]func(*api.NewConnection){
+		"another issuer":    func(f *api.NewConnection) { f.Issuer = other.URL },
+		"another client id": func(f *api.NewConnection) { f.ClientID = "other" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := fields(issuer)
+			f.ClientSecret = ""
+			change(&f)
+			refused(t, h, api.Do.ReplaceConnection, at(org, made.ID), directory.KindInvalid, "client_secret", f)
+			f.ClientSecret = "new"
+			run(t, h, api.Do.ReplaceConnection, at(org, made.ID), f)
+			h.wantSecrets(t, org, made.ID, "new", "")
+		})
+	}
+}
+
+// Of two connections each has its own domains, which stay with it whatever else is changed.
+func TestPutConnection_domains(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	in := fields(issuer)
+	in.Domains = []string{" Acme.Example", "acme.test"}
+	first := run(t, h, api.Do.CreateConnection, at(org), in)
+	if !slices.Equal(first.Domains, []string{"acme.example", "acme.test"}) {
+		t.Fatalf("put %+v", first)
+	}
+	run(t, h, api.Do.RotateSecret, at(org, first.ID), api.NewSecret{Secret: "newer"})
+	if got := run(t, h, api.Do.GetConnection, at(org, first.ID)); len(got.Domains) != 2 {
+		t.Fatalf("rotated %+v", got)
+	}
+	in.ClientID, in.Domains = "second", []string{"acme.test"}
+	refused(t, h, api.Do.CreateConnection, at(org), directory.KindConflict, "domains", in)
+	in.Enabled = new(false)
+	second := run(t, h, api.Do.CreateConnection, at(org), in)
+	in.Enabled = new(true)
+	refused(t, h, api.Do.ReplaceConnection, at(org, second.ID), directory.KindConflict, "domains", in)
+}
+
+func TestPutConnection_refusals(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org, other := h.organization(t, "acme"), h.organization(t, "other")
+	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	asked := issuer.Asked()
+	for name, test := range map[string]struct {
+		change func(*api.NewConnection)
+		field  string
+	}{
+		"issuer missing":    {func(f *api.NewConnection) { f.Issuer = "" }, "issuer"},
+		"issuer with query": {func(f *api.NewConnection) { f.Issuer += "?x=1" }, "issuer"},
+		"issuer a file":     {func(f *api.NewConnection) { f.Issuer = "file:///issuer" }, "issuer"},
+		"issuer long":       {func(f *api.NewConnection) { f.Issuer += "/" + strings.Repeat("a", 600) }, "issuer"},
+		"client id missing": {func(f *api.NewConnection) { f.ClientID = "" }, "client_id"},
+		"client id control": {func(f *api.NewConnection) { f.ClientID = "a\r\nb" }, "client_id"},
+		"secret long":       {func(f *api.NewConnection) { f.ClientSecret = api.Secret(strings.Repeat("x", 2049)) }, "client_secret"},
+		"secret control":    {func(f *api.NewConnection) { f.ClientSecret = "a\nb" }, "client_secret"},
+		"auth method":       {func(f *api.NewConnection) { f.AuthMethod = "none" }, "auth_method"},
+		"scope":             {func(f *api.NewConnection) { f.Scopes = []string{"a b"} }, "scopes"},
+		"scope not ASCII":   {func(f *api.NewConnection) { f.Scopes = []string{"ä"} }, "scopes"},
+		"scopes many":       {func(f *api.NewConnection) { f.Scopes = make([]string, 21) }, "scopes"},
+		"domain":            {func(f *api.NewConnection) { f.Domains = []string{"nodots"} }, "domains"},
+		"domain twice":      {func(f *api.NewConnection) { f.Domains = []string{"a.example", "A.example"} }, "domains"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := fields(issuer)
+			test.change(&f)
+			refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, test.field, f)
+		})
+	}
+	refused(t, h, api.Do.CreateConnection, at("nobody"), directory.KindNotFound, "", fields(issuer))
+	refused(t, h, api.Do.ReplaceConnection, at(org, "nothing"), directory.KindNotFound, "", fields(issuer))
+	refused(t, h, api.Do.ReplaceConnection, at(other, made.ID), directory.KindNotFound, "", fields(issuer))
+	if issuer.Asked() != asked {
+		t.Fatal("the network was asked for a request that could be refused without it")
+	}
+	refused(t, h, api.Do.CreateConnection, at(other), directory.KindConflict, "client_id", fields(issuer))
+	bare := fields(issuer)
+	bare.ClientSecret = ""
+	refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, "client_secret", bare)
+}
+
+func TestPutConnection_discovery(t *testing.T) {
+	h := newHarness(t)
+	org := h.organization(t, "acme")
+	// inside is the issuer itself, at an address of this machine that nodes may not call.
+	inside := func(i *admintest.Issuer) string { return strings.Replace(i.URL, "127.0.0.1", "0.0.0.0", 1) }
+	for name, test := range map[string]struct {
+		spoil func(*admintest.Issuer)
+		give  string // after the issuer's own URL
+		ok    bool
+	}{
+		"trailing slash given": {func(*admintest.Issuer) {}, "/", true},
+		"trailing slash there": {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
+		"another issuer":       {func(i *admintest.Issuer) { i.Set("issuer", "https://evil.example") }, "", false},
+		"no issuer":            {func(i *admintest.Issuer) { i.Set("issuer", nil) }, "", false},
+		"path differs":         {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/tenant") }, "", false},
+		"not found":            {func(*admintest.Issuer) {}, "/tenant", false},
+		"issuer not a text":    {func(i *admintest.Issuer) { i.Set("issuer", 5) }, "", false},
+		"no token endpoint":    {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
+		"script endpoint":      {func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false},
+		"relative keys":        {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
+		"token inside":         {func(i *admintest.Issuer) { i.Set("token_endpoint", inside(i)+"/token") }, "", false},
+		"keys inside":          {func(i *admintest.Issuer) { i.Set("jwks_uri", inside(i)+"/keys") }, "", false},
+		"userinfo inside":      {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", inside(i)+"/me") }, "", false},
+		"odd userinfo":         {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
+		"too large":            {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			issuer := admintest.NewIssuer(t)
+			test.spoil(issuer)
+			f := fields(issuer)
+			f.Issuer += test.give
+			if !test.ok {
+				refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, "issuer", f)
+				return
+			}
+			if made := run(t, h, api.Do.CreateConnection, at(org), f); made.Issuer != made.Discovery.Issuer {
+				t.Fatalf("made %+v with %+v", made, made.Discovery)
+			}
+		})
+	}
+}
+
+// TestPutConnection_members: a text in place of a list is a list of one; of a member that cannot be read the name is said.
+func TestPutConnection_members(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	issuer.Set("token_endpoint_auth_methods_supported", "client_secret_basic")
+	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	if !slices.Equal(made.Discovery.AuthMethods, []string{"client_secret_basic"}) {
+		t.Fatalf("%+v", made.Discovery)
+	}
+	issuer.Set("token_endpoint_auth_methods_supported", 7)
+	words := refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, "issuer", fields(issuer))
+	if !strings.Contains(words, "token_endpoint_auth_methods_supported has the wrong type") {
+		t.Error(words)
+	}
+}
+
+func TestAttack39_discoveryRedirects(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	server := httptest.NewServer(http.RedirectHandler(issuer.URL+"/.well-known/openid-configuration", http.StatusFound))
+	t.Cleanup(server.Close)
+	f := fields(issuer)
+	f.Issuer = server.URL
+	refused(t, h, api.Do.CreateConnection, at(h.organization(t, "acme")), directory.KindInvalid, "issuer", f)
+	if issuer.Asked() != 0 {
+		t.Fatal("the redirect was followed")
+	}
+}
+
+func TestPutConnection_choices(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	f := fields(issuer)
+	ends := time.Now().Add(90 * 24 * time.Hour).Truncate(time.Second)
+	f.Issuer, f.SecretExpires = "  "+issuer.URL+"/.well-known/openid-configuration ", &ends
+	f.ResponseMode, f.Prompt, f.MaxAge, f.ACRValues = "form_post", "login", 3600, []string{"phr"}
+	f.SharedRedirect, f.TrustSharedCallback, f.JustInTime = true, true, true
+	id := run(t, h, api.Do.CreateConnection, at(org), f).ID
+	got := run(t, h, api.Do.GetConnection, at(org, id))
+	if got.Issuer != issuer.URL || !got.SecretExpires.Equal(ends) || got.ResponseMode != "form_post" ||
+		got.Prompt != "login" || got.MaxAge != 3600 || !slices.Equal(got.ACRValues, []string{"phr"}) || !got.SharedRedirect || !got.JustInTime {
+		t.Fatalf("got %+v", got)
+	}
+	f.ClientSecret, f.SecretExpires = "", nil
+	if kept := run(t, h, api.Do.ReplaceConnection, at(org, id), f); !kept.SecretExpires.Equal(ends) {
+		t.Fatalf("the end of a kept secret is %v", kept.SecretExpires)
+	}
+	f.AuthMethod = "private_key_jwt"
+	if with := run(t, h, api.Do.ReplaceConnection, at(org, id), f); with.SecretExpires != nil {
+		t.Fatalf("with a key of ours there is %+v", with)
+	}
+	h.wantSecrets(t, org, id, "", "")
+	refused(t, h, api.Do.RotateSecret, at(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
+}
+
+func TestRotateSecret(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org, other := h.organization(t, "acme"), h.organization(t, "other")
+	id := run(t, h, api.Do.CreateConnection, at(org), fields(issuer)).ID
+	ends := time.Now().Add(time.Hour).Truncate(time.Second)
+	if rotated := run(t, h, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "newer", Expires: &ends}); !rotated.Rotating || !rotated.SecretExpires.Equal(ends) {
+		t.Fatalf("rotated %+v", rotated)
+	}
+	h.wantSecrets(t, org, id, "newer", "hush")
+	kept := fields(issuer)
+	kept.ClientSecret = ""
+	run(t, h, api.Do.ReplaceConnection, at(org, id), kept)
+	h.wantSecrets(t, org, id, "newer", "hush")
+	if again := run(t, h, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "newer"}); again.SecretExpires != nil {
+		t.Fatalf("the same again: %+v", again)
+	}
+	h.wantSecrets(t, org, id, "newer", "hush")
+	third := api.NewSecret{Secret: "third"}
+	refused(t, h, api.Do.RotateSecret, at(org, id), directory.KindConflict, "", third)
+	third.ReplaceNewest = true
+	run(t, h, api.Do.RotateSecret, at(org, id), third)
+	h.wantSecrets(t, org, id, "third", "hush")
+	run(t, h, api.Do.DropPreviousSecret, at(org, id))
+	h.wantSecrets(t, org, id, "third", "")
+	refused(t, h, api.Do.DropPreviousSecret, at(org, id), directory.KindNotFound, "")
+	past := time.Now().Add(-time.Hour)
+	for name, test := range map[string]struct {
+		org   string
+		in    api.NewSecret
+		kind  directory.Kind
+		field string
+	}{
+		"no secret":    {org, api.NewSecret{}, directory.KindInvalid, "client_secret"},
+		"long":         {org, api.NewSecret{Secret: api.Secret(strings.Repeat("x", 2049))}, directory.KindInvalid, "client_secret"},
+		"over already": {org, api.NewSecret{Secret: "x", Expires: &past}, directory.KindInvalid, "expires_at"},
+		"of another":   {other, api.NewSecret{Secret: "x"}, directory.KindNotFound, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			refused(t, h, api.Do.RotateSecret, at(test.org, id), test.kind, test.field, test.in)
+		})
+	}
+}
+
+// Of rotations at once one counts, and the others are told so: no secret is lost.
+func TestRotateSecret_atOnce(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	id := run(t, h, api.Do.CreateConnection, at(org), fields(issuer)).ID
+	var group sync.WaitGroup
+	errs := make([]error, 4)
+	for i := range errs {
+		group.Go(func() {
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
+		})
+	}
+	group.Wait()
+	counted := 0
+	for _, err := range errs {
+		switch directory.KindOf(err) {
+		case 0:
+			counted++
+		case directory.KindConflict, directory.KindUnavailable:
+		default:
+			t.Fatal(err)
+		}
+	}
+	if got := h.secrets(t, org, id); counted != 1 || !strings.HasPrefix(got[0], "new ") || got[1] != "hush" {
+		t.Fatalf("%d rotations counted, and the secrets are %q", counted, got)
+	}
+}
+
+func TestDiscovery_warnings(t *testing.T) {
+	h := newHarness(t)
+	org := h.organization(t, "acme")
+	whole := func(i *admintest.Issuer) {
+		i.Set("code_challenge_methods_supported", []string{"plain", "S256"})
+		i.Set("authorization_response_iss_parameter_supported", true)
+		i.Set("token_endpoint_auth_methods_supported", []string{"client_secret_basic", "private_key_jwt"})
+	}
+	for name, test := range map[string]struct {
+		issuer func(*admintest.Issuer)
+		choose func(*api.NewConnection)
+		want   []string
+	}{
+		"none":           {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
+		"no S256":        {func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {}, []string{"no_s256"}},
+		"shared, iss":    {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.SharedRedirect = true }, nil},
+		"shared, no iss": {func(i *admintest.Issuer) { i.Set("authorization_response_iss_parameter_supported", nil) }, func(f *api.NewConnection) { f.SharedRedirect, f.TrustSharedCallback = true, true }, []string{"shared_redirect_without_iss"}},
+		"post":           {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.AuthMethod = "client_secret_post" }, []string{"auth_method_not_offered"}},
+		"methods unsaid": {func(i *admintest.Issuer) { i.Set("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil},
+		"form_post":      {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" }, []string{"form_post_not_offered"}},
+		"HS256 only":     {func(i *admintest.Issuer) { i.Set("id_token_signing_alg_values_supported", []string{"HS256", "none"}) }, func(*api.NewConnection) {}, []string{"no_known_algorithm"}},
+		"lists too long": {func(i *admintest.Issuer) {
+			i.Set("response_modes_supported", slices.Repeat([]string{strings.Repeat("x", 400)}, 99))
+		}, func(*api.NewConnection) {}, nil},
+		"everything else": {func(i *admintest.Issuer) {
+			i.Set("backchannel_logout_supported", true)
+			i.Set("end_session_endpoint", i.URL+"/out")
+		}, func(*api.NewConnection) {}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			issuer := admintest.NewIssuer(t)
+			whole(issuer)
+			test.issuer(issuer)
+			f := fields(issuer)
+			test.choose(&f)
+			discovery := run(t, h, api.Do.CreateConnection, at(org), f).Discovery
+			var codes []string
+			for _, warning := range discovery.Warnings {
+				codes = append(codes, warning.Code)
+				if warning.Detail == "" {
+					t.Errorf("%s says nothing", warning.Code)
+				}
+			}
+			if !slices.Equal(codes, test.want) {
+				t.Fatalf("warned of %v, want %v", codes, test.want)
+			}
+			for _, mode := range discovery.ResponseModes {
+				if len(mode) > 110 || len(discovery.ResponseModes) > 50 {
+					t.Fatal("what the provider said is not bounded")
+				}
+			}
+		})
+	}
+}
+
+// TestTyped_clientAndSecret: blanks that were copied along would fail every sign-in.
+func TestTyped_clientAndSecret(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	in := fields(issuer)
+	in.ClientID, in.ClientSecret = " domicile\t", "\ufeffhush \u200b\r\n"
+	made := run(t, h, api.Do.CreateConnection, at(org), in)
+	if made.ClientID != "domicile" {
+		t.Fatalf("%+v", made)
+	}
+	run(t, h, api.Do.RotateSecret, at(org, made.ID), api.NewSecret{Secret: " new er "})
+	h.wantSecrets(t, org, made.ID, "new er", "hush")
+	refused(t, h, api.Do.RotateSecret, at(org, made.ID), directory.KindInvalid, "client_secret", api.NewSecret{Secret: " \n"})
+}

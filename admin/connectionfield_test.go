@@ -1,0 +1,258 @@
+package admin_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/admin/admintest"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// says is a body with some members alone.
+func says(t *testing.T, members map[string]any) api.Patch[api.NewConnectionRequest] {
+	t.Helper()
+	patch, err := api.Named[api.NewConnectionRequest](members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return patch
+}
+
+// A request changes what was said in it and nothing else, also where the rest has changed between its review and the day on which it is put in force.
+func TestField_console01_requestChangesOnlyWhatItSays(t *testing.T) {
+	h, issuer, second := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
+	settings := func() (list []any) {
+		o := run(t, h, api.Do.GetOrganization, at(org))
+		return []any{o.BreakGlass, o.Phone}
+	}
+	before := settings()
+
+	// Another connection.
+	r := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), says(t, map[string]any{
+		"issuer": issuer.URL, "client_id": "domicile", "client_secret": "hush",
+	}))
+	for _, change := range r.Changes {
+		if strings.HasPrefix(change.Field, "phone") || change.Field == "break_glass" {
+			t.Errorf("nobody chose %+v", change)
+		}
+	}
+	r = h.steps(t, r, intoForce...)
+	if got := settings(); !reflect.DeepEqual(got, before) {
+		t.Fatalf("the organization had %v and has %v", before, got)
+	}
+
+	// A change of one field, while everything else is changed beside it.
+	next := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), says(t, map[string]any{"connection": r.Connection, "scopes": []string{"groups"}}))
+	if want := []api.Change{{Field: "scopes", To: []string{"groups"}}}; !reflect.DeepEqual(next.Changes, want) {
+		t.Fatalf("it would change %+v", next.Changes)
+	}
+	next = h.steps(t, next, intoForce[:2]...)
+	run(t, h, api.Do.ReplaceConnection, at(org, r.Connection), api.NewConnection{
+		Registration: api.Registration{
+			Name: "Headquarters", Issuer: second.URL, ClientID: "other", ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"},
+			JustInTime: true, Authoritative: true, AuthMethod: "client_secret_post",
+		},
+		ClientSecret: "hush hush", Domains: []string{"acme.example"},
+	})
+	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
+	between, want := settings(), run(t, h, api.Do.GetConnection, at(org, r.Connection))
+	h.steps(t, next, "activate")
+	got := run(t, h, api.Do.GetConnection, at(org, r.Connection))
+	want.Scopes, want.Modified = []string{"groups"}, got.Modified
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("the connection is %+v, want %+v", got, want)
+	}
+	if after := settings(); !reflect.DeepEqual(after, between) {
+		t.Errorf("the organization had %v and has %v", between, after)
+	}
+	h.wantSecrets(t, org, r.Connection, "hush hush", "")
+}
+
+// What release 0.5 stored said nothing of what its form did not show.
+func TestField_console01_requestOfTheReleaseBefore(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
+	_, err := h.ledger.Propose(t.Context(), command.Command{Organization: directory.OrganizationID(org), Payload: &command.PutConnectionRequest{
+		ID: "old", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: issuer.URL, ClientID: "domicile", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
+		},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.steps(t, run(t, h, api.Do.GetConnectionRequest, at(org, "old")), intoForce...)
+	if o := run(t, h, api.Do.GetOrganization, at(org)); !slices.Equal(o.BreakGlass, []string{"it@acme.example"}) || !o.Phone.MayChange {
+		t.Errorf("the organization is %+v", o)
+	}
+}
+
+// Emergency addresses are judged by the domains that the organization has together with those that the request brings.
+func TestField_console02_emergencyAddressInADomainOfTheOrganization(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"]}`))
+	for name, test := range map[string]struct {
+		domains, addresses []string
+		refused            bool
+	}{
+		"no domain":        {nil, []string{"it@acme.example"}, false},
+		"another domain":   {[]string{"more.example"}, []string{"it@acme.example"}, false},
+		"one of each":      {[]string{"more.example"}, []string{"it@mail.acme.example", "help@more.example"}, false},
+		"somebody else's":  {[]string{"more.example"}, []string{"it@else.example"}, true},
+		"nearly the same":  {nil, []string{"it@notacme.example"}, true},
+		"without a domain": {nil, []string{"it"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := says(t, map[string]any{"issuer": issuer.URL, "client_id": name, "client_secret": "hush", "domains": test.domains, "break_glass": test.addresses})
+			if test.refused {
+				refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindInvalid, "break_glass", in)
+				return
+			}
+			if r := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), in); !slices.Equal(r.BreakGlass, test.addresses) {
+				t.Errorf("%v", r.BreakGlass)
+			}
+		})
+	}
+}
+
+// After it was switched on a request says that the provider does not know the client, or refuses the new secret until it takes it.
+func TestField_console06_clientThatTheProviderRefuses(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	h.refuses = func(*directory.Connection) (newest, all bool) { return true, true }
+	r := h.request(t, org, wish(issuer), intoForce...)
+	if !r.Refused {
+		t.Error("the provider refuses the client, and nothing says so")
+	}
+	h.refuses = func(*directory.Connection) (newest, all bool) { return false, false }
+	if r = h.steps(t, r, "disable", "enable"); r.Refused {
+		t.Error("the provider knows the client")
+	}
+}
+
+// A domain that leads to another connection is said when the request is first saved, by the name of that connection.
+func TestField_console07_domainOfAnotherConnection(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	in := wish(issuer)
+	in.Name = "Headquarters"
+	first := h.request(t, org, in, intoForce...)
+	in.Name, in.ClientID = "", "second"
+	run(t, h, api.Do.CreateConnectionRequest, asOwner(org), saying(in)) // a program may know that it is free by then
+	in.FreeDomains = true
+	words := refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindConflict, "domains", saying(in))
+	if !strings.Contains(words, `acme.example leads to the connection "Headquarters"`) || strings.Contains(words, first.Connection) {
+		t.Error(words)
+	}
+	in.Domains = nil
+	second := h.request(t, org, in)
+	in.Domains = []string{"acme.example"}
+	refused(t, h, api.Do.EditConnectionRequest, asOwner(org, second.ID), directory.KindConflict, "domains", saying(edit(in)))
+	// Whose request is for that connection itself may name the domain.
+	in.Connection, in.ClientID = first.Connection, "domicile"
+	run(t, h, api.Do.CreateConnectionRequest, asOwner(org), saying(in))
+}
+
+// While the provider refuses the newest secret, each look at the connection says so.
+func TestField_console10_refusedSecretIsSaidUntilItIsOver(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	id := h.request(t, org, wish(issuer), intoForce...).Connection
+	h.refuses = func(*directory.Connection) (newest, all bool) { return true, false }
+	said := func(want bool) {
+		t.Helper()
+		if c := run(t, h, api.Do.GetConnection, asOwner(org, id)); c.Refused != want {
+			t.Errorf("refused is %v", c.Refused)
+		}
+	}
+	said(false) // there is only one
+	if !run(t, h, api.Do.RotateSecret, asOwner(org, id), api.NewSecret{Secret: "newer"}).Refused {
+		t.Error("the new secret is refused, and the answer does not say so")
+	}
+	said(true)
+	said(true)
+	h.refuses = func(*directory.Connection) (newest, all bool) { return false, false }
+	said(false)
+}
+
+// An owner switches any connection of the organization off and on, and first sees which people could not sign in without it.
+func TestField_console15_ownerSwitchesAConnection(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"]}`))
+	byRequest := h.request(t, org, wish(issuer), intoForce...)
+	f := fields(issuer)
+	f.ClientID, f.Domains = "operator's", nil
+	byOperator := run(t, h, api.Do.CreateConnection, at(org), f)
+	for name, id := range map[string]string{"by request": byRequest.Connection, "by the operator": byOperator.ID} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, asOwner(org), api.SignInTrial{Connection: id}); err != nil {
+				t.Fatal(err)
+			}
+			before := run(t, h, api.Do.GetConnection, asOwner(org, id))
+			for _, step := range []struct {
+				operation api.Operation[api.None, api.Connection]
+				on        bool
+			}{{api.Do.DisableConnection, false}, {api.Do.DisableConnection, false}, {api.Do.EnableConnection, true}, {api.Do.EnableConnection, true}} {
+				c := run(t, h, step.operation, asOwner(org, id))
+				before.Enabled, before.Modified = step.on, c.Modified
+				if !reflect.DeepEqual(c, before) {
+					t.Fatalf("%+v, want %+v", c, before)
+				}
+				want := map[bool]string{true: "active", false: "disabled"}[step.on]
+				if r := run(t, h, api.Do.GetConnectionRequest, asOwner(org, byRequest.ID)); id == byRequest.Connection && r.State != want {
+					t.Errorf("its request is %s", r.State)
+				}
+			}
+		})
+	}
+	refused(t, h, api.Do.DisableConnection, asOwner(org, "nothing"), directory.KindNotFound, "")
+
+	// A domain that went to another connection meanwhile stays there.
+	run(t, h, api.Do.DisableConnection, asOwner(org, byRequest.Connection))
+	f.ClientSecret, f.Domains = "", []string{"acme.example"}
+	run(t, h, api.Do.ReplaceConnection, at(org, byOperator.ID), f)
+	refused(t, h, api.Do.EnableConnection, asOwner(org, byRequest.Connection), directory.KindConflict, "domains")
+}
+
+// Connections have names: the one that somebody chose, or that of the provider, each once.
+func TestField_console15_connectionsHaveNames(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	org := h.organization(t, "acme")
+	var ids []string
+	host := strings.TrimPrefix(issuer.URL, "http://")
+	for _, test := range []struct{ client, name, want string }{
+		{"one", "", host}, {"two", "", host + " (2)"}, {"three", "Head quarters", "Head quarters"}, {"four", "", host + " (3)"},
+	} {
+		f := fields(issuer)
+		f.ClientID, f.Name, f.Domains = test.client, test.name, nil
+		c := run(t, h, api.Do.CreateConnection, at(org), f)
+		if ids = append(ids, c.ID); c.Name != test.want {
+			t.Errorf("%s is called %q, want %q", test.client, c.Name, test.want)
+		}
+	}
+	f := fields(issuer)
+	f.ClientID, f.Domains = "five", nil
+	for _, taken := range []string{"head Quarters", host + " (2)"} {
+		f.Name = taken
+		refused(t, h, api.Do.CreateConnection, at(org), directory.KindConflict, "name", f)
+	}
+	// A client of release 0.5 replaces the connection and knows of no name.
+	f.Name, f.ClientID, f.ClientSecret = "", "three", ""
+	if c := run(t, h, api.Do.ReplaceConnection, at(org, ids[2]), f); c.Name != "Head quarters" {
+		t.Errorf("the name is %q", c.Name)
+	}
+	// Who sends back what was shown chooses no name.
+	shown := run(t, h, api.Do.GetConnection, at(org, ids[1]))
+	r := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), says(t, map[string]any{"connection": shown.ID, "name": shown.Name}))
+	if len(r.Changes) != 0 {
+		t.Errorf("%+v", r.Changes)
+	}
+}

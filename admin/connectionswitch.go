@@ -1,0 +1,58 @@
+package admin
+
+import (
+	"context"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// switchConnection returns the operation that turns a connection on or off as it is; one that is so already stays. The request that is in
+// force for it goes along. Errors: KindNotFound; when it is turned on also KindForbidden where the plan does not include sign-in, and KindConflict
+// where one of its domains leads to another connection by now.
+func (s *Service) switchConnection(on bool) api.Method[api.None, api.Connection] {
+	return func(ctx context.Context, at api.At, _ api.None) (api.Connection, error) {
+		err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
+			old, err := connectionOf(o, at)
+			if err != nil || old.Enabled == on {
+				return err
+			}
+			next := *old
+			next.Enabled = on
+			if on {
+				if err := directory.Together(maySignIn(view, o, ""), free(o, &next)); err != nil {
+					return err
+				}
+			}
+			request, to := requestToSwitch(o, &next)
+			if request == nil {
+				return s.writeConnection(ctx, at, &next)
+			}
+			_, err = s.Propose(ctx, at, &command.StepConnectionRequest{ID: request.ID, ExpectVersion: request.Version, To: to})
+			return err
+		})
+		if err != nil {
+			return api.Connection{}, err
+		}
+		return s.getConnection(ctx, at, api.None{})
+	}
+}
+
+// requestToSwitch finds the request whose step turns a connection on or off: the one in force, or that was last; nil: there is none, because
+// the operator made the connection, or turned it off without a request.
+func requestToSwitch(o *state.Organization, next *directory.Connection) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
+	for request := range o.ConnectionRequests() {
+		switch {
+		case request.Connection != next.ID:
+		case request.State == directory.ConnectionRequestActive && next.Enabled:
+			return nil, 0
+		case request.State == directory.ConnectionRequestActive:
+			return request, directory.ConnectionRequestDisabled
+		case request.State == directory.ConnectionRequestDisabled && next.Enabled && (found == nil || request.Modified > found.Modified):
+			found, to = request, directory.ConnectionRequestActive
+		}
+	}
+	return found, to
+}

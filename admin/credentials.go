@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"context"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// listCredentials returns a page of what addresses of an organization sign in with here, by address. Errors: KindInvalid,
+// KindNotFound.
+func (s *Service) listCredentials(ctx context.Context, at api.At, in api.Paging) (api.CredentialsList, error) {
+	size, after, err := ledger.Bounds(in)
+	if err != nil {
+		return api.CredentialsList{}, err
+	}
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.CredentialsList{}, err
+	}
+	rest := ledger.Where(o.AllCredentials(), func(c *directory.Credentials) bool { return c.Email > after })
+	rows, next := ledger.Take(rest, size, func(c *directory.Credentials) string { return c.Email })
+	return api.CredentialsList{NextPage: next, Credentials: ledger.Each(rows, func(c *directory.Credentials) api.Credentials {
+		kind, _ := o.AccountKind(c.Email)
+		return showCredentials(c, kind)
+	})}, nil
+}
+
+// showCredentials returns what an address signs in with, and what it is to its organization now.
+func showCredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
+	return api.Credentials{
+		ID: c.Handle, Email: c.Email, AccountKind: kind.String(), Recovery: len(c.Recovery), Link: c.LinksExpire().UTCOrNil(),
+		Created: c.Created.UTC(), Modified: c.Modified.UTC(), Passkeys: ledger.Each(c.Passkeys, func(p directory.Passkey) api.Passkey {
+			return api.Passkey{Name: p.Name, Created: p.Created.UTC(), LastUsed: p.LastUsed.UTCOrNil()}
+		}),
+	}
+}
+
+// deleteCredentials removes all that an address signs in with here, by the handle of its credentials, and ends the sessions
+// that it opened. Errors: KindNotFound.
+func (s *Service) deleteCredentials(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.None{}, err
+	}
+	held, ok := view.CredentialsByHandle(at.ID)
+	if !ok || held.Organization != directory.OrganizationID(at.Organization) {
+		return api.None{}, directory.Errorf(directory.KindNotFound, "", "the organization has no credentials %q", at.ID)
+	}
+	_, err = s.Propose(ctx, at, &command.DeleteCredentials{Email: held.Email})
+	return api.None{}, err
+}

@@ -1,0 +1,126 @@
+package admin
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// syncStep is a step of a request for SCIM. api.DirectorySyncOperations says who may take which.
+type syncStep struct {
+	verb string
+	from []directory.ProvisioningState
+	to   directory.ProvisioningState
+}
+
+var (
+	syncRequest  = syncStep{"requested", []directory.ProvisioningState{directory.SCIMOff}, directory.SCIMRequested}
+	syncWithdraw = syncStep{"withdrawn", []directory.ProvisioningState{directory.SCIMRequested, directory.SCIMApproved}, directory.SCIMOff}
+	syncReturn   = syncStep{"returned", []directory.ProvisioningState{directory.SCIMRequested}, directory.SCIMOff}
+	syncApprove  = syncStep{"approved", []directory.ProvisioningState{directory.SCIMRequested}, directory.SCIMApproved}
+	syncActivate = syncStep{"activated", []directory.ProvisioningState{directory.SCIMApproved}, directory.SCIMActive}
+)
+
+// stepSync returns the operation that takes a step of a request for SCIM. Errors: KindNotFound, KindForbidden when the plan does not
+// include SCIM, KindConflict from a state that does not allow it, and where sign-in is not live yet.
+func (s *Service) stepSync(step syncStep) api.Method[api.None, api.Organization] {
+	return func(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
+		return s.takeSyncStep(ctx, at, step, "")
+	}
+}
+
+// reviewSync is stepSync for the operator, who may say something with it. Errors, besides those: KindInvalid with the field.
+func (s *Service) reviewSync(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
+	return func(ctx context.Context, at api.At, in api.ProvisioningReview) (api.Organization, error) {
+		note := typedNote(in.Note)
+		if err := validateNote(note, step.to == directory.SCIMOff); err != nil {
+			return api.Organization{}, err
+		}
+		return s.takeSyncStep(ctx, at, step, note)
+	}
+}
+
+func (s *Service) takeSyncStep(ctx context.Context, at api.At, step syncStep, note string) (api.Organization, error) {
+	view, o, err := s.Read(ctx, at)
+	if err != nil {
+		return api.Organization{}, err
+	}
+	next := *o.Record()
+	if !slices.Contains(step.from, next.SCIM) {
+		return api.Organization{}, directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot be %s", next.SCIM, step.verb)
+	}
+	from := next.SCIM
+	next.SCIM = step.to
+	if err := changeProvisioning(view.Settings(), o, &next); err != nil {
+		return api.Organization{}, err
+	}
+	if _, err := s.Propose(ctx, at, &command.StepProvisioning{From: from, To: step.to, Note: note}); err != nil {
+		return api.Organization{}, err
+	}
+	return s.getOrganization(ctx, at, api.None{})
+}
+
+// maySync checks that an organization's plan includes the SCIM that a connection request asks for.
+func maySync(view *state.View, o *state.Organization, wanted bool) error {
+	if allowed := view.Settings().Allows(o.Record().Plan); wanted && !allowed.SCIM {
+		return notInPlan("directory_sync", "SCIM", allowed.Name)
+	}
+	return nil
+}
+
+// The kinds of api.Review.
+const (
+	reviewConnection    = "connection"
+	reviewDirectorySync = "directory_sync"
+)
+
+// reviewRequests returns a page of all that waits for the operator, by organization: its request for SCIM alone comes before those for
+// connections. Errors: KindInvalid.
+func (s *Service) reviewRequests(ctx context.Context, _ api.At, in api.Paging) (api.Reviews, error) {
+	size, after, err := ledger.Bounds(in)
+	if err != nil {
+		return api.Reviews{}, err
+	}
+	org, id, ok := strings.Cut(after, "/")
+	if after != "" && !ok {
+		return api.Reviews{}, ledger.BadToken()
+	}
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Reviews{}, err
+	}
+	rest := ledger.Where(reviewsOf(view), func(r *api.Review) bool {
+		return r.Organization.ID > org || r.Organization.ID == org && r.ID > id
+	})
+	page, next := ledger.Take(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
+	return api.Reviews{NextPage: next, Reviews: ledger.Each(page, func(r *api.Review) api.Review { return *r })}, nil
+}
+
+func reviewsOf(view *state.View) iter.Seq[*api.Review] {
+	return func(yield func(*api.Review) bool) {
+		for o := range view.Organizations() {
+			org := o.Record()
+			asks := api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name}
+			if org.SCIM == directory.SCIMRequested && !yield(&api.Review{
+				Organization: asks, Kind: reviewDirectorySync, DirectorySync: true, Since: org.SCIMSince.UTCOrNil(),
+			}) {
+				return
+			}
+			for r := range o.ConnectionRequests() {
+				if r.State == directory.ConnectionRequestSubmitted && !yield(&api.Review{
+					Organization: asks, Kind: reviewConnection, DirectorySync: r.DirectorySync, ID: string(r.ID), Issuer: r.Issuer,
+					Version: r.Version, Since: r.Modified.UTCOrNil(),
+				}) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,171 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/egress"
+	"domicile/internal/idp"
+)
+
+const (
+	maxDiscovery = 64 << 10 // bytes of a discovery document
+	maxListed    = 50       // entries of a list in it that are repeated
+	maxListedLen = 100      // bytes of one
+)
+
+// metadata is as much of a discovery document (OpenID Connect Discovery 1.0 §3) as is shown to the person who connects the
+// provider, read as providers write it.
+type metadata struct {
+	api.Metadata
+	SigningAlgorithms directory.Texts `json:"id_token_signing_alg_values_supported"`
+	AuthMethods       directory.Texts `json:"token_endpoint_auth_methods_supported"`
+	ResponseModes     directory.Texts `json:"response_modes_supported"`
+	ChallengeMethods  directory.Texts `json:"code_challenge_methods_supported"`
+}
+
+const wellKnown = "/.well-known/openid-configuration"
+
+// authorityOf returns the authority that somebody wrote down, without the space around it, and without the path of the
+// discovery document where its address was pasted.
+func authorityOf(text string) string {
+	text = strings.TrimSpace(text)
+	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
+}
+
+// discover fetches the discovery document of a registration's authority, adopts the issuer that it names, and tells what is
+// to be known about it.
+func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
+	var d metadata
+	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &d); err != nil {
+		refusal := directory.Errorf(directory.KindInvalid, "issuer", "the issuer's discovery document could not be read: %v", err)
+		refusal.Err = fmt.Errorf("discover: %w", err)
+		return nil, refusal
+	}
+	authority := r.Issuer
+	issuer, err := directory.AdoptIssuer(authority, d.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.validate(strings.HasPrefix(authority, "http://")); err != nil {
+		return nil, err
+	}
+	if err := s.reaches(ctx, &d); err != nil {
+		return nil, err
+	}
+	r.Issuer = issuer
+	r.NamesIssuer = r.SharedRedirect && d.SendsIssuer
+	for _, list := range []*directory.Texts{&d.SigningAlgorithms, &d.AuthMethods, &d.ResponseModes, &d.ChallengeMethods} {
+		*list = clipped(*list)
+	}
+	d.Metadata.SigningAlgorithms, d.Metadata.AuthMethods = d.SigningAlgorithms, d.AuthMethods
+	d.Metadata.ResponseModes, d.Metadata.ChallengeMethods = d.ResponseModes, d.ChallengeMethods
+	return &api.Discovery{Metadata: d.Metadata, Warnings: d.warnings(authority, &r.ConnectionSettings)}, nil
+}
+
+// reaches wants the endpoints that a node calls at addresses that it may call. One whose host cannot be found now may be there
+// when somebody signs in.
+func (s *Service) reaches(ctx context.Context, d *metadata) error {
+	for _, e := range []struct{ name, url string }{
+		{"token_endpoint", d.TokenEndpoint}, {"jwks_uri", d.JWKSURI}, {"userinfo_endpoint", d.UserinfoEndpoint},
+	} {
+		if e.url == "" {
+			continue
+		}
+		err := s.deps.Egress.Permits(ctx, e.url)
+		if errors.Is(err, egress.ErrRefusedAddress) || errors.Is(err, egress.ErrRefusedURL) {
+			refusal := directory.Errorf(directory.KindInvalid, "issuer", "the %s of the discovery document cannot be used: %v", e.name, err)
+			refusal.Err = err
+			return refusal
+		}
+	}
+	return nil
+}
+
+// clipped bounds a list that an identity provider wrote.
+func clipped(list []string) []string {
+	list = slices.Clone(list[:min(len(list), maxListed)])
+	for i := range list {
+		list[i] = directory.Cut(list[i], maxListedLen)
+	}
+	return list
+}
+
+// validate wants the three endpoints that a sign-in needs, over https unless the issuer itself is not (which egress allows
+// in development only).
+func (d *metadata) validate(plain bool) error {
+	endpoints := []struct {
+		name, url string
+		optional  bool
+	}{
+		{name: "authorization_endpoint", url: d.AuthorizationEndpoint},
+		{name: "token_endpoint", url: d.TokenEndpoint},
+		{name: "jwks_uri", url: d.JWKSURI},
+		{name: "userinfo_endpoint", url: d.UserinfoEndpoint, optional: true},
+		{name: "end_session_endpoint", url: d.EndSessionEndpoint, optional: true},
+	}
+	for _, e := range endpoints {
+		if e.url == "" && e.optional {
+			continue
+		}
+		u, err := url.Parse(e.url)
+		if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Scheme != "https" && !(plain && u.Scheme == "http") {
+			return directory.Errorf(directory.KindInvalid, "issuer", "the discovery document has no usable %s", e.name)
+		}
+	}
+	return nil
+}
+
+// signingAlgorithms are those that sign-in accepts.
+var signingAlgorithms = []string{
+	"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
+}
+
+// warnings compares what a provider offers with what was chosen. What a document does not say is what the standard says it
+// means (Discovery 1.0 §3, RFC 8414 §2).
+func (d *metadata) warnings(authority string, chosen *directory.ConnectionSettings) []api.Warning {
+	methods, modes := d.AuthMethods, d.ResponseModes
+	if len(methods) == 0 {
+		methods = []string{string(directory.AuthBasic)}
+	}
+	if len(modes) == 0 {
+		modes = []string{"query", "fragment"}
+	}
+	known := func(algorithm string) bool { return slices.Contains(signingAlgorithms, algorithm) }
+	profile := idp.Of(d.Issuer)
+	warnings := []api.Warning{}
+	for _, w := range []struct {
+		holds bool
+		api.Warning
+	}{
+		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(d.Issuer, "/"), api.Warning{Code: "issuer_adopted",
+			Detail: "The provider calls itself " + directory.Cut(d.Issuer, maxIssuer) + "; that is what is stored."}},
+		{chosen.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
+			Detail: "The shared redirect address is chosen, but the provider does not say who it is in its answers (RFC 9207). " +
+				"Register the connection's own redirect address instead, unless the reviewer trusts the provider."}},
+		{!slices.Contains(d.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
+			Detail: "The provider does not say that it supports PKCE with S256. It is sent anyway; older providers ignore it."}},
+		{!slices.ContainsFunc(d.SigningAlgorithms, known), api.Warning{Code: "no_known_algorithm",
+			Detail: "The provider names no algorithm for ID tokens that is accepted here: " + strings.Join(signingAlgorithms, ", ") + "."}},
+		{!slices.Contains(methods, string(chosen.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
+			Detail: "The provider does not offer " + string(chosen.AuthMethod) + ", but " + strings.Join(methods, ", ") + "."}},
+		{chosen.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"), api.Warning{Code: "form_post_not_offered",
+			Detail: "The provider does not say that it supports the response mode form_post."}},
+		{chosen.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
+			Detail: "The provider does not take the prompt login. It is sent select_account instead, which asks for the account and not for " +
+				"the password."}},
+		{directory.IsEntraV1(d.Issuer), api.Warning{Code: "entra_v1",
+			Detail: "This is version 1.0 of Microsoft Entra ID. Its version 2.0 is at the same tenant's address with /v2.0 at the end."}},
+	} {
+		if w.holds {
+			warnings = append(warnings, w.Warning)
+		}
+	}
+	return warnings
+}

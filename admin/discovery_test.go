@@ -1,0 +1,38 @@
+package admin
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// Who chooses what a provider does not take is told so.
+func TestWarnings_promptLogin(t *testing.T) {
+	for _, test := range []struct {
+		issuer, prompt string
+		want           bool
+	}{
+		{"https://accounts.google.com", "login", true},
+		{"https://accounts.google.com", "select_account", false},
+		{"https://acme.okta.com", "login", false},
+	} {
+		d := metadata{Metadata: api.Metadata{Issuer: test.issuer}}
+		warnings := d.warnings(test.issuer, &directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Prompt: test.prompt})
+		warned := slices.ContainsFunc(warnings, func(w api.Warning) bool { return w.Code == "prompt_login_not_taken" })
+		if warned != test.want {
+			t.Errorf("%s with %q: %v", test.issuer, test.prompt, warnings)
+		}
+	}
+}
+
+// An authority for the people of every organization is refused before anybody is asked.
+func TestRegistration_manyTenants(t *testing.T) {
+	r := registration{Issuer: "https://login.microsoftonline.com/common/v2.0", ClientID: "client"}
+	if e, ok := errors.AsType[*directory.Error](r.complete(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {
+		t.Errorf("answered %v", e)
+	}
+}

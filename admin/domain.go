@@ -1,0 +1,259 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"golang.org/x/net/idna"
+	"golang.org/x/net/publicsuffix"
+	"golang.org/x/sync/errgroup"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+const (
+	challengeBytes  = 32
+	challengePrefix = "domicile-verification="
+	// maxProvable leaves room for the label of the challenge in a name of at most 253 characters.
+	maxProvable = 230
+
+	rechecksAtOnce = 8
+	recheckActor   = "domain recheck"
+)
+
+// claimed is a domain of an organization, or one that it wants to be its own.
+type domainClaim struct {
+	*directory.Domain // nil: the operator gave the organization the domain; nobody proved it
+	name              string
+	belongs           bool // it leads people to the organization now
+}
+
+// The states of domains that nobody has to prove, besides those of directory.DomainState.
+const (
+	domainAccepted  = "accepted"  // the operator gave it
+	domainUnclaimed = "unclaimed" // a request names it, and its claim was given up
+)
+
+func (c *domainClaim) state() string {
+	switch {
+	case c.Domain != nil:
+		return c.State.String()
+	case c.belongs:
+		return domainAccepted
+	default:
+		return domainUnclaimed
+	}
+}
+
+func (c *domainClaim) show() api.Domain {
+	shown := api.Domain{Name: c.name, State: c.state(), Belongs: c.belongs}
+	if c.Domain == nil {
+		return shown
+	}
+	shown.Record = &api.DomainRecord{Type: "TXT", Name: directory.ChallengeName(c.name), Value: challengePrefix + c.Challenge}
+	shown.Claimed, shown.Verified = c.Created.UTCOrNil(), c.Verified.UTCOrNil()
+	shown.Checked, shown.Missing = c.Checked.UTCOrNil(), c.Missing.UTCOrNil()
+	return shown
+}
+
+// listDomains returns an organization's domains and claims, by name. Errors: KindNotFound.
+func (s *Service) listDomains(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Domains, error) {
+	var names []string
+	for domain := range o.Domains() {
+		names = append(names, domain.Name)
+	}
+	for _, name := range o.Record().Domains {
+		if _, claimed := o.Domain(name); !claimed {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return api.Domains{Domains: ledger.Each(names, func(name string) api.Domain {
+		claim := domainClaimOf(o, name)
+		return claim.show()
+	})}, nil
+}
+
+func domainClaimOf(o *state.Organization, name string) domainClaim {
+	domain, _ := o.Domain(name)
+	return domainClaim{Domain: domain, name: name, belongs: slices.Contains(o.Record().Domains, name)}
+}
+
+// getDomain finds a domain or claim of an organization. Errors: KindNotFound.
+func (s *Service) getDomain(ctx context.Context, at api.At, _ api.None) (api.Domain, error) {
+	claim, err := s.domainClaim(ctx, at)
+	if err != nil {
+		return api.Domain{}, err
+	}
+	return claim.show(), nil
+}
+
+func (s *Service) domainClaim(ctx context.Context, at api.At) (domainClaim, error) {
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return domainClaim{}, err
+	}
+	claim := domainClaimOf(o, at.ID)
+	if claim.Domain == nil && !claim.belongs {
+		return domainClaim{}, noDomain(at.ID)
+	}
+	return claim, nil
+}
+
+// claimDomain begins the proof of a domain: the answer says which TXT record has to be made. One that is claimed already
+// keeps its record. Errors: KindInvalid for what nobody can own or prove, KindNotFound, KindConflict when it is another
+// organization's, KindTooLarge.
+func (s *Service) claimDomain(ctx context.Context, at api.At, in api.NewDomain) (api.Domain, error) {
+	at.ID = foldDomain(in.Name)
+	if err := provable("name", at.ID); err != nil {
+		return api.Domain{}, err
+	}
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.Domain{}, err
+	}
+	if domain, ok := o.Domain(at.ID); !ok || domain.State == directory.DomainLost {
+		if err := s.proposeDomainClaim(ctx, at, at.ID); err != nil {
+			return api.Domain{}, err
+		}
+	}
+	return s.getDomain(ctx, at, api.None{})
+}
+
+func (s *Service) proposeDomainClaim(ctx context.Context, at api.At, name string) error {
+	_, err := s.Propose(ctx, at, &command.PutDomain{Name: name, Challenge: seal.RandomWord(challengeBytes)})
+	return explainTaken(err, "name")
+}
+
+// claimDomains claims those domains that the organization neither has nor claims.
+func (s *Service) claimDomains(ctx context.Context, at api.At, names []string) error {
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		claim := domainClaimOf(o, name)
+		if claim.belongs || claim.Domain != nil && claim.State == directory.DomainPending {
+			continue
+		}
+		if err := s.proposeDomainClaim(ctx, at, name); err != nil {
+			return explainTaken(err, "domains")
+		}
+	}
+	return nil
+}
+
+// explainTaken says, about a field, what to do about a domain that another organization has.
+func explainTaken(err error, field string) error {
+	if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindConflict {
+		return directory.Errorf(directory.KindConflict, field,
+			"another organization of this region has proved this domain; the operator of the service can help")
+	}
+	return err
+}
+
+// provable refuses names that no organization can have to itself, or that cannot be proved.
+func provable(field, name string) error {
+	if directory.ValidateDomain(name) != nil || len(name) > maxProvable {
+		return directory.Errorf(directory.KindInvalid, field,
+			"%q is not a domain name in its ASCII form, like acme.example or xn--bcher-kva.example", directory.Cut(name, maxProvable))
+	}
+	if ascii, err := idna.Lookup.ToASCII(name); err != nil || ascii != name {
+		return directory.Errorf(directory.KindInvalid, field, "%q is not a domain name in its ASCII form (IDNA A-labels)", name)
+	}
+	own, err := publicsuffix.EffectiveTLDPlusOne(name)
+	if err != nil {
+		return directory.Errorf(directory.KindInvalid, field, "%q is a public suffix: names below it belong to others", name)
+	}
+	if slices.Contains(freeMail, own) {
+		return directory.Errorf(directory.KindInvalid, field, "%q is of a mail service that is open to everybody", name)
+	}
+	return nil
+}
+
+// freeMail are mail services that give addresses to everybody: the owner of such a domain is not authoritative for their addresses.
+var freeMail = []string{
+	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at", "gmx.ch", "gmx.com",
+	"gmx.de", "gmx.net", "googlemail.com", "hanmail.net", "hey.com", "hotmail.co.uk", "hotmail.com", "hotmail.fr", "icloud.com",
+	"laposte.net", "libero.it", "live.com", "mac.com", "mail.com", "mail.ru", "me.com", "msn.com", "naver.com", "orange.fr",
+	"outlook.com", "pm.me", "proton.me", "protonmail.com", "qq.com", "rambler.ru", "rediffmail.com", "seznam.cz", "sina.com",
+	"t-online.de", "tuta.com", "tuta.io", "tutanota.com", "wanadoo.fr", "web.de", "wp.pl", "yahoo.co.in", "yahoo.co.jp",
+	"yahoo.co.uk", "yahoo.com", "yahoo.de", "yahoo.fr", "yandex.com", "yandex.ru", "ymail.com", "zoho.com",
+}
+
+// verifyDomain looks for the record of a claim now, and notes what it found. Errors: KindNotFound, also for a domain that
+// was never claimed, KindConflict when another organization proved it first.
+func (s *Service) verifyDomain(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.Domain, error) {
+	domain, ok := o.Domain(at.ID)
+	if !ok {
+		return api.Domain{}, noDomain(at.ID)
+	}
+	check, err := s.check(ctx, at, domain)
+	if err != nil {
+		return api.Domain{}, explainTaken(err, "name")
+	}
+	if check.Outcome == checkMissing {
+		s.lookElsewhere(ctx, domain, &check)
+	}
+	shown, err := s.getDomain(ctx, at, api.None{})
+	shown.Look = &check
+	return shown, err
+}
+
+// deleteDomain gives up a domain that the organization claimed or proved. Errors: KindNotFound, KindConflict for one that
+// the operator gave.
+func (s *Service) deleteDomain(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	claim, err := s.domainClaim(ctx, at)
+	if err != nil {
+		return api.None{}, err
+	}
+	if claim.Domain == nil {
+		return api.None{}, directory.Errorf(directory.KindConflict, "", "the operator of the service gave the organization this domain, and can take it away")
+	}
+	_, err = s.Propose(ctx, at, &command.DeleteDomain{Name: at.ID})
+	return api.None{}, err
+}
+
+// RecheckDomains looks at every proved domain of the region whose check is due, a few at a time. The error is of the ledger:
+// what resolvers cannot tell is looked at again at the next call. It is a job of the leader.
+func (s *Service) RecheckDomains(ctx context.Context) error {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return err
+	}
+	now := directory.Time(s.deps.Now().UnixMicro())
+	work, ctx := errgroup.WithContext(ctx)
+	work.SetLimit(rechecksAtOnce)
+	for o := range view.Organizations() {
+		for domain := range o.Domains() {
+			if ctx.Err() == nil && domain.Due(now) && view.Move(domain.Organization).State != directory.MoveFrozen {
+				work.Go(func() error {
+					at := api.At{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
+					_, err := s.check(ctx, at, domain)
+					return passed(err)
+				})
+			}
+		}
+	}
+	return work.Wait()
+}
+
+// passed forgives what is about one domain, such as a claim that is gone by now; what the others would meet too is an error.
+func passed(err error) error {
+	switch directory.KindOf(err) {
+	case directory.KindUnavailable, directory.KindExpired, directory.KindInternal:
+		return err
+	default:
+		return nil
+	}
+}
+
+func noDomain(name string) error {
+	return directory.Errorf(directory.KindNotFound, "", "there is no domain %q", directory.Cut(name, maxProvable))
+}

@@ -1,0 +1,32 @@
+package admin
+
+import (
+	"context"
+
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// lookUpDomain says where addresses in a domain lead in this region. One that leads nowhere is no error.
+func (s *Service) lookUpDomain(ctx context.Context, at api.At, _ api.None) (api.DomainLookup, error) {
+	name := at.ID
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.DomainLookup{}, err
+	}
+	found := api.DomainLookup{Name: name}
+	o, ok := view.OrganizationByDomain(name)
+	if !ok {
+		if move, left := view.Left(name); left {
+			found.MovedTo = move.Other.Region.URL
+		}
+		return found, nil
+	}
+	record := o.Record()
+	found.Known, found.Organization, found.Slug = true, string(record.ID), record.Slug
+	connection, ok := o.ConnectionFor(name)
+	if ok && view.Settings().Allows(record.Plan).SignIn && !record.Suspended {
+		found.SignsIn, found.Connection = true, string(connection.ID)
+	}
+	return found, nil
+}

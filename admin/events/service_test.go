@@ -1,0 +1,147 @@
+package events_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"testing"
+	"time"
+
+	"domicile/admin/admintest"
+	"domicile/admin/events"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+const acme = "acme"
+
+func person(l *fsmtest.Ledger, name string) {
+	l.Must(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+		Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
+	}})
+}
+
+// After a restoration, an event that the region does not know any more leads to a snapshot, however far the region has come since.
+func TestList_afterARestoration(t *testing.T) {
+	l := admintest.NewLedger(t)
+	l.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+	var backup bytes.Buffer
+	if err := l.FSM.View().Snapshot(&backup); err != nil {
+		t.Fatal(err)
+	}
+	s, at := events.New(l), api.At{Organization: acme}
+	person(l, "ada")
+	heard, err := s.List(t.Context(), at, api.EventQuery{})
+	if err != nil || len(heard.Events) != 3 {
+		t.Fatalf("%+v, %v", heard, err)
+	}
+	if err := l.FSM.Restore(io.NopCloser(&backup)); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(time.Millisecond) // the two histories differ by their times
+	for i := range 3 {
+		person(l, fmt.Sprint("alan", i))
+		if _, err := s.List(t.Context(), at, api.EventQuery{After: heard.Next}); directory.KindOf(err) != directory.KindGone {
+			t.Errorf("%d people later: %v", i+1, err)
+		}
+	}
+	if _, err := s.List(t.Context(), at, api.EventQuery{After: heard.Events[0].ID}); err != nil {
+		t.Errorf("an event from before the backup: %v", err)
+	}
+}
+
+// A reader of the region's feed learns that an organization was deleted, and misses no other events.
+func TestList_organizationDeleted(t *testing.T) {
+	l := admintest.NewLedger(t)
+	s := events.New(l)
+	var heard []string // the ids of all events until then
+	for _, id := range []directory.OrganizationID{"other", acme} {
+		l.Must(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+	}
+	person(l, "ada")
+	all, err := s.List(t.Context(), api.At{}, api.EventQuery{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, event := range all.Events {
+		heard = append(heard, event.ID)
+	}
+	l.Must(acme, &command.DeleteOrganization{})
+	for i, after := range heard {
+		page, err := s.List(t.Context(), api.At{}, api.EventQuery{After: after})
+		last := len(page.Events) - 1
+		if err != nil || last < 0 || page.Events[last].Type != "organization.deleted" || last > 1 {
+			t.Errorf("after event %d: %+v, %v", i, page.Events, err)
+		}
+	}
+}
+
+// The reader's position is the last expired event of another organization, which alone is no reason to read a snapshot.
+func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
+	l := consoletest.NewLedger(t)
+	for _, id := range []directory.OrganizationID{"other", acme} {
+		l.Must(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+	}
+	s := events.New(l)
+	read, err := s.List(t.Context(), api.At{}, api.EventQuery{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.Must("other", &command.DeleteOrganization{})
+	l.Advance(31 * 24 * time.Hour)
+	person(l, "ada")
+	person(l, "bob")
+	if page, err := s.List(t.Context(), api.At{}, api.EventQuery{After: read.Next}); directory.KindOf(err) != directory.KindGone {
+		t.Errorf("the reader got %+v, %v", page.Events, err)
+	}
+	var snapshot bytes.Buffer
+	if err := l.FSM.View().Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
+	if err != nil || restored.EventsLost() != l.FSM.View().EventsLost() {
+		t.Errorf("a snapshot of the ledger lacks the position: %v", err)
+	}
+}
+
+// A feed over its bound forgets its oldest events, and says so to those who have not read them.
+func TestList_beyondTheBound(t *testing.T) {
+	l := admintest.NewLedger(t)
+	l.Must("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
+	l.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+	s, at := events.New(l), api.At{Organization: acme}
+	first, err := s.List(t.Context(), at, api.EventQuery{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range 2000 {
+		person(l, fmt.Sprint("person", i))
+	}
+	for _, whose := range []api.At{at, {}} {
+		if _, err := s.List(t.Context(), whose, api.EventQuery{After: first.Next}); directory.KindOf(err) != directory.KindGone {
+			t.Errorf("events of %q that are gone: %v", whose.Organization, err)
+		}
+		if kept, err := s.List(t.Context(), whose, api.EventQuery{After: "oldest"}); err != nil || len(kept.Events) != 200 || !kept.More {
+			t.Errorf("what is kept of %q: %d events, %v", whose.Organization, len(kept.Events), err)
+		}
+		last, err := s.List(t.Context(), whose, api.EventQuery{Last: 10})
+		if err != nil || len(last.Events) != 10 || last.More {
+			t.Errorf("the last ten of %q: %d, %v", whose.Organization, len(last.Events), err)
+		}
+	}
+}
+
+func FuzzParseCursor(f *testing.F) {
+	for _, text := range []string{"", "1.0.k3", "18446744073709551615.4294967295.1y2p0ij32e8e7", "1.0.-1", "..", "1.0.K3"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		place, err := events.ParseCursor(text)
+		if err == nil && text != "" && events.Cursor(place) != text {
+			t.Errorf("%q is read as %+v, which is %q", text, place, events.Cursor(place))
+		}
+	})
+}

@@ -1,0 +1,78 @@
+package admin_test
+
+import (
+	"bytes"
+	"io"
+	"reflect"
+	"testing"
+	"time"
+
+	"domicile/admin/admintest"
+	"domicile/internal/api"
+)
+
+// What is chosen about something is kept: it is in the answer, in the ledger, and in the ledger that a node reads from a snapshot. A
+// field that was forgotten on the way fails here, and so does one without a value in these samples.
+func TestFields_areKept(t *testing.T) {
+	h, issuer := newHarness(t), admintest.NewIssuer(t)
+	h.settle(t, api.Settings{Plans: []api.Plan{business}})
+	app := api.ApplicationFields{
+		Name: "Billing", RedirectURIs: []string{"https://billing.example/callback"}, LogoutURIs: []string{"https://billing.example/"},
+		BackChannelURI: "https://billing.example/logout", InitiateURI: "https://billing.example/login", Default: true, Description: "Invoices",
+		Algorithm: "RS256", RefreshTokens: true, Attributes: []string{"title"},
+	}
+	org := api.OrganizationFields{
+		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, Profile: "strict", SCIM: "active",
+		SCIMPaused: true, Principal: "Okta", TokenMode: "single", DeletePolicy: "deactivate", Plan: "business",
+		SignIn:     api.SignInPolicy{SessionLifetime: 3600, SessionIdle: 600, RequireSSO: true},
+		BreakGlass: []string{"it@acme.example"}, Phone: api.PhonePolicy{MayChange: true, MustConfirm: true}, Suspended: true,
+		ReferenceID: "42", Withheld: []string{"manager"},
+	}
+	id := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
+	expires := h.ledger.Now().AddDate(1, 0, 0).UTC().Truncate(time.Microsecond)
+	registration := api.Registration{
+		Name:   "Headquarters",
+		Issuer: issuer.URL, ClientID: "domicile", SecretExpires: &expires, AuthMethod: "client_secret_post", Scopes: []string{"groups"},
+		ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"}, SharedRedirect: true, JustInTime: true, Authoritative: true,
+	}
+	connection := run(t, h, api.Do.CreateConnection, at(id), api.NewConnection{
+		Registration: registration, ClientSecret: "hush", Domains: org.Domains, TrustSharedCallback: true,
+	})
+	application := run(t, h, api.Do.CreateApplication, at(), api.NewApplication{ApplicationFields: app})
+	role := api.RoleFields{Name: "Billing", Description: "Sees invoices"}
+	run(t, h, api.Do.CreateRole, at(), api.NewRole{ID: "billing", RoleFields: role})
+	team := api.TeamFields{Name: "Payments"}
+	teamID := run(t, h, api.Do.CreateTeam, at(id), team).ID
+
+	h.reload(t)
+	for name, pair := range map[string][2]any{
+		"application":  {app, run(t, h, api.Do.GetApplication, at("", application.ID)).ApplicationFields},
+		"role":         {role, run(t, h, api.Do.GetRole, at("", "billing")).RoleFields},
+		"organization": {org, run(t, h, api.Do.GetOrganization, at(id)).OrganizationFields},
+		"team":         {team, run(t, h, api.Do.GetTeam, at(id, teamID)).TeamFields},
+		"connection":   {registration, run(t, h, api.Do.GetConnection, at(id, connection.ID)).Registration},
+	} {
+		sample, kept := reflect.ValueOf(pair[0]), reflect.ValueOf(pair[1])
+		for i := range sample.NumField() {
+			field := sample.Type().Field(i).Name
+			if sample.Field(i).IsZero() {
+				t.Errorf("%s: the sample has no %s", name, field)
+			}
+			if !reflect.DeepEqual(sample.Field(i).Interface(), kept.Field(i).Interface()) {
+				t.Errorf("%s: %s was %v and is %v", name, field, sample.Field(i), kept.Field(i))
+			}
+		}
+	}
+}
+
+// reload has the ledger go on from its own snapshot, as a new node does.
+func (h *harness) reload(t *testing.T) {
+	t.Helper()
+	var snapshot bytes.Buffer
+	if err := h.ledger.FSM.View().Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+		t.Fatal(err)
+	}
+}

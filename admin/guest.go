@@ -1,0 +1,33 @@
+package admin
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// byGuest keeps to what the author of a request may choose: a guest leaves the organization's break-glass addresses and what people may do
+// with their telephone number to its owners.
+func (f *connectionRequestFields) byGuest(at api.At, o *state.Organization, old *directory.ConnectionRequest) error {
+	if f.directorySync && !at.Has("directory-sync:set-up") {
+		return directory.Errorf(directory.KindForbidden, "directory_sync", "neither this key nor this link lets you ask for SCIM")
+	}
+	if !at.Guest {
+		return nil
+	}
+	org := o.Record()
+	breakGlass, phone := old.BreakGlass, old.Phone
+	if old.Version == 0 {
+		breakGlass, phone = org.BreakGlass, org.Phone
+	}
+	if len(f.breakGlass) > 0 && !slices.Equal(f.breakGlass, breakGlass) && !slices.Equal(f.breakGlass, org.BreakGlass) {
+		return directory.Errorf(directory.KindForbidden, "break_glass", "only an owner of the organization who is signed in may choose break-glass addresses")
+	}
+	f.phone, f.breakGlass = phone, breakGlass
+	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil { // an owner chose some in domains that are no longer asked for
+		f.breakGlass = org.BreakGlass
+	}
+	return nil
+}

@@ -1,0 +1,88 @@
+package importer
+
+import (
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+const trustHint = "if the source never verifies addresses and you trust them, import with --trust-emails"
+
+// byAddress returns the existing user with the address of a row whose ids match nobody, or nil.
+func (p *Part) byAddress(a *arrival) (*directory.User, error) {
+	o := p.now()
+	if user, ok := o.UserByName(a.UserNameKey); ok {
+		// A user name that is not an address identifies a person only to the identity provider.
+		provisioned := a.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
+		if !provisioned && directory.EmailDomain(a.UserNameKey) == "" && !slices.Contains(user.Emails, a.email()) {
+			return nil, refuse("somebody here has this user name, and a name does not identify a person: if they are the same, give them the row's id as reference id")
+		}
+		return user, nil
+	}
+	if len(a.Emails) == 0 {
+		return nil, nil
+	}
+	// An identity provider may have several users with one address.
+	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(a.email())), func(u *directory.User) bool {
+		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) || u.Email() != a.email()
+	})
+	switch {
+	case len(users) > 1:
+		return nil, refuse("several people here have this address")
+	case len(users) == 1:
+		return users[0], nil
+	case a.SCIMID == "" && p.deleted[a.email()]:
+		return nil, refuse("somebody with this address was deleted here")
+	}
+	return nil, nil
+}
+
+// mayMatch refuses a match by an address that is unverified on either side.
+func (p *Part) mayMatch(user *directory.User, a *arrival) error {
+	switch {
+	case user.EmailUnverified && p.sameRow(user, a):
+		return nil
+	case a.unverified():
+		return refuse("the address is unverified, and somebody here has it; " + trustHint)
+	case user.EmailUnverified && !p.takesOver(user, a):
+		return refuse("somebody here was imported with this address as unverified, and may be another person: erase them, or change their address")
+	}
+	return nil
+}
+
+// sameRow recognizes a row without ids in a second run. It must bring exactly the accounts that the user has, so that the match lets
+// nobody else in.
+func (p *Part) sameRow(user *directory.User, a *arrival) bool {
+	o := p.now()
+	return a.EmailUnverified != nil && a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.OfUser, string(user.ID)) == "" &&
+		ledger.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
+		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.linked(user, account) })
+}
+
+// checkProvider refuses a new, active person with the name or address of a user whom the identity provider deleted or deactivated. The
+// row's ids prove nothing: the file may be older than the provider's ids.
+func (p *Part) checkProvider(a *arrival) error {
+	o := p.now()
+	for _, name := range []string{a.UserNameKey, a.email()} {
+		if name == "" || !a.Active {
+			continue
+		}
+		if p.deprovisioned[name] {
+			return refuse("the identity provider deleted somebody with this name or address: let it create the person again")
+		}
+		users := slices.Collect(o.UsersByEmail(name))
+		if user, ok := o.UserByName(name); ok {
+			users = append(users, user)
+		}
+		for _, user := range users {
+			// The files themselves may have an inactive user and an active one with the same address.
+			_, imported := o.Imported(user.ID)
+			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
+				return refuse("the identity provider deactivated %s, who has this address: activate them there", user.UserName)
+			}
+		}
+	}
+	return nil
+}

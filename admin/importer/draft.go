@@ -1,0 +1,118 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// Draft is a ledger for one request: a copy of a view, and the steps that were taken on it. All of them are in one organization.
+type Draft struct {
+	try          ledger.Try
+	begun        uint64 // the seq of the view that it began with
+	view         *state.View
+	organization directory.OrganizationID
+	steps        []command.Payload
+}
+
+// NewDraft begins with a view.
+func NewDraft(view *state.View, try ledger.Try) *Draft {
+	return &Draft{try: try, begun: view.Seq(), view: view}
+}
+
+// View implements state.Viewer.
+func (d *Draft) View(context.Context, state.Freshness) (*state.View, error) { return d.view, nil }
+
+// Propose implements command.Proposer.
+func (d *Draft) Propose(_ context.Context, c command.Command) (command.Result, error) {
+	return d.take(c.Organization, c.Payload)
+}
+
+func (d *Draft) take(org directory.OrganizationID, step command.Payload) (command.Result, error) {
+	result, next := d.try(d.view, command.Command{Organization: org, Payload: &command.Import{Steps: []command.Payload{step}}})
+	if result.Changed {
+		d.forgetVersion(step)
+		d.view, d.organization, d.steps = next, org, append(d.steps, step)
+	}
+	return result, result.Err()
+}
+
+// forgetVersion drops an expected version that an earlier step of the draft produced: the real ledger will assign another one.
+func (d *Draft) forgetVersion(step command.Payload) {
+	var expected *uint64
+	switch step := step.(type) {
+	case *command.UpdateOrganization:
+		expected = &step.ExpectVersion
+	case *command.ReplaceUser:
+		expected = &step.ExpectVersion
+	}
+	if expected != nil && *expected > d.begun {
+		*expected = 0
+	}
+}
+
+// Row runs a function that takes the steps of one row, and returns the outcome. A refusal rolls all of them back; any other error is
+// returned.
+func (d *Draft) Row(take func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
+	before := *d
+	var row api.ImportOutcome
+	err := take(&row)
+	refusal, refused := errors.AsType[*directory.Error](err)
+	switch {
+	case refused && refusal.Kind != directory.KindUnavailable && refusal.Kind != directory.KindInternal:
+		*d = before
+		return api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{refusal.Detail}}, nil
+	case row.Outcome != "":
+	case len(d.steps) > len(before.steps):
+		row.Outcome = api.ImportCompleted
+	default:
+		row.Outcome = api.ImportUnchanged
+	}
+	return row, err
+}
+
+// Commit proposes the steps, as many in one command as fit an entry of the log. Errors: KindStale where the ledger refuses one, because
+// something has changed since the view; the steps before it stay.
+func (d *Draft) Commit(ctx context.Context, to ledger.Ledger, actor string) error {
+	for left := d.steps; len(left) > 0; {
+		steps := left[:together(left)]
+		result, err := to.Put(ctx, command.Command{Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps}})
+		switch kind := directory.KindOf(err); {
+		case kind == directory.KindConflict, kind == directory.KindNotFound, err == nil && result.Version < uint64(len(steps)):
+			return directory.Errorf(directory.KindStale, "", "the organization has changed meanwhile")
+		case err != nil:
+			return err
+		}
+		left = left[len(steps):]
+	}
+	return nil
+}
+
+// together counts the first steps that go into one command.
+func together(steps []command.Payload) int {
+	size := 0
+	for i, step := range steps {
+		size += len((&command.Command{Payload: step}).Encode())
+		if i > 0 && (alone(step) || alone(steps[0]) || size > command.MaxEntryBytes || i == command.MaxImportSteps) {
+			return i
+		}
+	}
+	return len(steps)
+}
+
+// alone reports whether a step gets its own row in the audit log.
+func alone(step command.Payload) bool {
+	switch step := step.(type) {
+	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken, *command.PutSCIMPath:
+		return true
+	case *command.ChangeGrants:
+		return slices.ContainsFunc(step.Put, func(g command.Grant) bool { return g.Role == directory.RoleOwner })
+	}
+	return false
+}

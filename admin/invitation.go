@@ -1,0 +1,98 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"domicile/admin/access"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// inviteUser makes a user by hand, who may sign in and whom the organization's IdP does not see. Errors: KindInvalid with
+// the field, KindNotFound, KindConflict when the address is somebody's userName.
+func (s *Service) inviteUser(ctx context.Context, at api.At, in api.NewUser) (api.User, error) {
+	in.Email, in.DisplayName = strings.TrimSpace(in.Email), strings.TrimSpace(in.DisplayName)
+	if err := validateInvited(&in); err != nil {
+		return api.User{}, err
+	}
+	fields := fieldsOfInvited(&in)
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.User{}, err
+	}
+	invitation, err := access.Invitation(o, at, &in)
+	if err != nil {
+		return api.User{}, err
+	}
+	id := directory.ResourceID(s.deps.NewID())
+	result, err := s.ProposeNoted(ctx, at, directory.SyncPost, &command.CreateUser{
+		ID: id, Source: directory.SourceInvited, UserFields: fields, Invitation: invitation,
+	})
+	if err != nil {
+		return api.User{}, err
+	}
+	made := showUser(at, o, &directory.User{
+		ID: id, Source: directory.SourceInvited, Active: fields.Active, UserName: fields.UserName, DisplayName: fields.DisplayName,
+		Emails: fields.Emails, Created: result.Created, Modified: result.Modified,
+	})
+	made.Invitation = &api.Invitation{Sent: result.Created.UTC(), Expires: invitation.Expires.UTCOrNil()}
+	return made, nil
+}
+
+// sendInvitation mails the link of an open invitation again. Errors: KindNotFound; KindInvalid for an end that is over;
+// KindForbidden for an owner's invitation; KindConflict when the person has come, and right after another mail.
+func (s *Service) sendInvitation(ctx context.Context, at api.At, in api.InvitationAgain) (shown api.UserWithGroups, err error) {
+	id := directory.ResourceID(at.ID)
+	err = s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
+		again := &command.SendInvitation{ID: id}
+		if in.Expires != nil {
+			again.Expires = directory.Time(in.Expires.UnixMicro())
+		}
+		if invitation, open := o.Invitation(id); open {
+			again.ExpectSent = invitation.Sent
+		}
+		if s.deps.Now().Before(time.UnixMicro(int64(again.ExpectSent + directory.InvitationPause))) {
+			return directory.Errorf(directory.KindConflict, "", "the link was mailed less than a minute ago")
+		}
+		_, err = s.Propose(ctx, at, again)
+		return err
+	})
+	if err != nil {
+		return shown, err
+	}
+	return s.getUser(ctx, at, api.None{})
+}
+
+func validateInvited(in *api.NewUser) error {
+	if err := validateAddress(in.Email); err != nil {
+		return err
+	}
+	if len(in.DisplayName) > maxDisplayName {
+		return directory.Errorf(directory.KindInvalid, "display_name", "display_name must have at most %d characters", maxDisplayName)
+	}
+	return directory.ValidateText("display_name", in.DisplayName)
+}
+
+func validateAddress(address string) error {
+	if directory.EmailDomain(address) == "" || len(address) > maxAddress {
+		return directory.Errorf(directory.KindInvalid, "email", "%q is not an e-mail address", directory.Cut(address, maxAddress))
+	}
+	return nil
+}
+
+const maxDisplayName = 200
+
+// fieldsOfInvited returns the user as SCIM keeps users, so that it may be handed over to the IdP later.
+func fieldsOfInvited(in *api.NewUser) command.UserFields {
+	person := directory.Person{UserName: in.Email, DisplayName: in.DisplayName, Email: in.Email}
+	key := directory.Fold(in.Email)
+	return command.UserFields{
+		Active: true, UserName: in.Email, UserNameKey: key, DisplayName: cmp.Or(in.DisplayName, in.Email),
+		Emails: []string{key}, Attributes: person.Document(),
+	}
+}

@@ -1,0 +1,31 @@
+package ledger_test
+
+import (
+	"context"
+	"testing"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+)
+
+func TestReading(t *testing.T) {
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)
+	organizations := func(ctx context.Context) int {
+		view, err := ledger.Viewer{Viewer: l}.View(ctx, state.Confirmed())
+		if err != nil {
+			return -1
+		}
+		return view.OrganizationCount()
+	}
+	page := ledger.Reading(t.Context())
+	l.Cut(true)
+	failed := organizations(page)
+	l.Cut(false)
+	first := organizations(page)
+	l.Must("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
+	if got := [...]int{failed, first, organizations(page), organizations(t.Context())}; got != [...]int{-1, 0, 0, 1} {
+		t.Errorf("cut off, at first, later in the same page, and outside of it: %v", got)
+	}
+}

@@ -1,0 +1,110 @@
+package admin_test
+
+import (
+	"encoding/csv"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// events returns what the audit log has for a query, newest first.
+func (h *harness) events(t *testing.T, org string, q api.AuditQuery) (events []string) {
+	t.Helper()
+	for _, row := range run(t, h, api.Do.ListAudit, at(org), q).Rows {
+		events = append(events, row.Event)
+	}
+	return events
+}
+
+// Who did what to whom is found by day, by any name of a person, and by what happened; also people who are gone, or were never let in.
+func TestField_console13_search(t *testing.T) {
+	h := newHarness(t)
+	org := h.organization(t, "acme")
+	h.ledger.Stop(time.Date(2030, 1, 30, 12, 0, 0, 0, time.UTC))
+	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann.lee@acme.example", DisplayName: "Ann Lee"})
+	h.ledger.Advance(24 * time.Hour)
+	run(t, h, api.Do.DeleteUser, at(org, ann.ID), api.UserDeletion{})
+	h.ledger.Must(directory.OrganizationID(org), &command.RecordRefusals{Rows: []directory.SignIn{
+		{Way: directory.WayProvider, Reason: "not_provisioned", Reference: "4F2A9C01", Email: "eve@acme.example"},
+	}})
+	for name, c := range map[string]struct {
+		query api.AuditQuery
+		want  []string
+	}{
+		"by name":           {api.AuditQuery{User: "ann lee"}, []string{"user.deleted", "user.invited"}},
+		"by address":        {api.AuditQuery{User: "Ann.Lee@acme.example"}, []string{"user.deleted", "user.invited"}},
+		"by part of a name": {api.AuditQuery{User: "lee"}, []string{"user.deleted", "user.invited"}},
+		"by a value":        {api.AuditQuery{Search: "ann.l"}, []string{"user.deleted", "user.invited"}},
+		"nobody":            {api.AuditQuery{User: "bob"}, nil},
+		"on a day":          {api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-30", Until: "2030-01-30"}}, []string{"user.invited"}},
+		"since a time":      {api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-31T10:00:00+01:00"}}, []string{"user.deleted"}},
+		"by event":          {api.AuditQuery{Event: "user.", Period: api.Period{Until: "2030-01-30"}}, []string{"user.invited"}},
+		"part of an event":  {api.AuditQuery{Event: "use"}, nil},
+		"without its dot":   {api.AuditQuery{Event: "User"}, []string{"user.deleted", "user.invited"}},
+		"with a star":       {api.AuditQuery{Event: "user.*"}, []string{"user.deleted", "user.invited"}},
+		"in capitals":       {api.AuditQuery{Event: "User.Deleted"}, []string{"user.deleted"}},
+		"by what changed":   {api.AuditQuery{Search: "display_name"}, []string{"user.deleted", "user.invited"}},
+		"by a whole letter": {api.AuditQuery{User: "Ann Lee <ann.lee@acme.example>"}, []string{"user.deleted", "user.invited"}},
+	} {
+		if got := h.events(t, org, c.query); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+	refused(t, h, api.Do.ListAudit, at(org), directory.KindInvalid, "since", api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
+	refused(t, h, api.Do.ListSyncLog, at(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
+	for _, asked := range []string{"EVE@acme.example", "eve"} {
+		if rows := run(t, h, api.Do.ListSignIns, at(org), api.SignInQuery{User: asked}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
+			t.Errorf("%s finds %+v", asked, rows)
+		}
+	}
+	for asked, want := range map[string]int{"ann lee": 2, "ann.lee@acme.example": 2, "eve": 0} {
+		if rows := run(t, h, api.Do.ListSyncLog, at(org), api.SyncQuery{User: asked}).Rows; len(rows) != want {
+			t.Errorf("the sync log has %d rows about %s, want %d", len(rows), asked, want)
+		}
+	}
+}
+
+// What was searched is a file in which every text is a text for a spreadsheet, and the same text again for a program.
+func TestField_console12_file(t *testing.T) {
+	h := newHarness(t)
+	org := h.organization(t, "acme")
+	names := []string{"=1+1", "+49", "-x", "@SUM(A1)", "'quoted'", "a \"b\", c", "007", "12E45", "Ann", "＝1"}
+	var rows []directory.SyncRow
+	for _, name := range names {
+		rows = append(rows, directory.SyncRow{Resource: "User", Name: name, Status: 409, Detail: "line\r\nbreak"})
+	}
+	for range 40 { // more than a page of the API
+		h.ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
+	}
+	var file receiver
+	if err := run(t, h, api.Do.SaveSyncLog, at(org), api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
+		t.Fatal(err)
+	}
+	text, marked := strings.CutPrefix(file.String(), "\ufeff")
+	if !marked || !strings.Contains(text, "\r\n") {
+		t.Error("no mark of UTF-8, or no line of RFC 4180")
+	}
+	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	if err != nil || len(table) != 1+40*len(names) {
+		t.Fatalf("%d lines, %v", len(table), err)
+	}
+	name, when := slices.Index(table[0], "name"), slices.Index(table[0], "at")
+	for i, row := range table[1:] {
+		for _, cell := range row {
+			if cell != "" && strings.ContainsAny(cell[:1], "=+-@\t\r") {
+				t.Errorf("a cell begins a formula: %q", cell)
+			}
+		}
+		if want := names[len(names)-1-i%len(names)]; strings.TrimPrefix(row[name], "'") != want {
+			t.Errorf("%q is read as %q", want, row[name])
+		}
+		if !strings.HasSuffix(row[when], "Z") {
+			t.Errorf("a time without its zone: %q", row[when])
+		}
+	}
+}

@@ -1,0 +1,150 @@
+package move
+
+import (
+	"context"
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+func (s *Service) addPart(ctx context.Context, at api.At, in api.Envelope) (api.None, error) {
+	content, err := s.open(&in, api.EnvelopePart)
+	if err == nil {
+		at.Organization = in.Organization
+		_, err = s.Propose(ctx, at, &command.StagePart{ID: directory.PartIDOf(content), Content: string(content)})
+	}
+	return api.None{}, err
+}
+
+func (s *Service) listParts(ctx context.Context, at api.At, _ api.None) (list api.ArchiveParts, err error) {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return list, err
+	}
+	for part := range view.PartsOf(directory.OrganizationID(at.ID)) {
+		list.Parts = append(list.Parts, encoding.EncodeToString(part.ID[:]))
+	}
+	return list, nil
+}
+
+func (s *Service) deleteParts(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	at.Organization = at.ID
+	_, err := s.Propose(ctx, at, &command.DropParts{})
+	return api.None{}, err
+}
+
+func (s *Service) arrive(ctx context.Context, at api.At, in api.Import) (api.Arrival, error) {
+	var x index
+	if err := s.openJSON(&in.Index, api.EnvelopeIndex, &x); err != nil {
+		return api.Arrival{}, err
+	}
+	id := directory.OrganizationID(in.Index.Organization)
+	p, err := s.payload(id, &x, in.Slug)
+	if err != nil {
+		return api.Arrival{}, err
+	}
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Arrival{}, err
+	}
+	o, _ := view.Organization(id)
+	if move := view.Move(id); move.State != directory.MoveArrived || move.Other.ID != p.From.ID || move.Frozen != x.Frozen {
+		if err := s.current(view, id, &x); err != nil {
+			return api.Arrival{}, err
+		}
+		c := command.Command{Organization: id, Actor: at.Actor, Payload: p}
+		if o, err = s.try(view, c); err == nil && (x.Copy || x.Frozen != 0) {
+			_, err = s.Put(ctx, c)
+		}
+		if err != nil {
+			return api.Arrival{}, err
+		}
+	}
+	done := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: ledger.Count(o.AllUsers()), Tasks: x.Tasks}
+	switch {
+	case x.Copy:
+		done.Outcome = "copied"
+	case x.Frozen != 0:
+		done.Outcome = "moved"
+		done.Receipt, err = s.receiptFor(&in.Index, p, done.Slug)
+	}
+	return done, err
+}
+
+// payload makes the command of an index, with its secrets sealed for this cluster.
+func (s *Service) payload(id directory.OrganizationID, x *index, slug string) (*command.Arrive, error) {
+	from, err := s.clusterOf(x.From)
+	if err != nil || len(x.Parts)%len(directory.PartID{}) != 0 {
+		return nil, damaged()
+	}
+	p := &command.Arrive{Why: directory.ArrivalMoved, From: from, Frozen: x.Frozen, Slug: slug}
+	if x.Copy {
+		p.Why = directory.ArrivalCopied
+	}
+	for part := range slices.Chunk(x.Parts, len(directory.PartID{})) {
+		p.Parts = append(p.Parts, directory.PartID(part))
+	}
+	for _, old := range x.Secrets {
+		place := directory.SecretRow{ID: old.Row, Field: old.Field}.In(s.Identity.Region, s.Identity.Cluster, id)
+		sealed, err := s.Keyring.Seal(place, seal.NewSecret(old.Text))
+		if err != nil {
+			return nil, damaged()
+		}
+		p.Secrets = append(p.Secrets, directory.Resealed{Old: old.Sealed, New: sealed})
+	}
+	return p, nil
+}
+
+const startOver = "to start over, unfreeze it in the old cluster and move it again"
+
+// current refuses an archive that this cluster cannot read yet, or that would bring back what was erased or revoked since.
+func (s *Service) current(view *state.View, id directory.OrganizationID, x *index) error {
+	made := directory.Time(x.Made.UnixMicro())
+	o, there := view.Organization(id)
+	switch move, tombstone := view.Move(id), view.Tombstone(id); {
+	case x.Level > view.Level():
+		return conflict("the archive is from a newer release; upgrade this cluster first")
+	case there:
+		return conflict("the organization exists here, as %s; if that is a test copy, delete it first", o.Record().Slug)
+	case x.Copy && tombstone.Arrived != 0 && made <= tombstone.Deleted: // The copy would replace what a restore of the original needs.
+		return conflict("the organization itself was deleted here after this copy was made; make a new copy")
+	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
+		return conflict("the organization itself was deleted here, and its test copy would prevent restoring it; use another cluster")
+	case x.Copy:
+	case view.QuietSince() != 0:
+		return errQuiet
+	case made+directory.ArchiveLife < directory.Time(s.Now().UnixMicro()):
+		return conflict("the archive's data is more than a week old; " + startOver)
+	case move.State == directory.MoveLeft && made <= move.Modified:
+		return conflict("the organization has left this cluster for %s, with newer data than the archive's", nameOf(&move.Other))
+	case made <= tombstone.Deleted, x.Frozen != 0 && made <= tombstone.Discarded:
+		return conflict("the organization was deleted here, or its move discarded, after the archive's last change; " + startOver)
+	}
+	return nil
+}
+
+// try returns an organization as it would arrive. Anybody can encrypt for a cluster, so only archives that pass this check enter the log.
+func (s *Service) try(view *state.View, c command.Command) (*state.Organization, error) {
+	result, after := s.Try(view, c)
+	if err := result.Err(); err != nil {
+		return nil, explainClash(view, c, err)
+	}
+	o, _ := after.Organization(c.Organization)
+	if err := after.CheckOrganization(o); err != nil {
+		return nil, directory.Errorf(directory.KindInvalid, "", "the archive cannot be used: %v", err)
+	}
+	return o, directory.ValidateSlug(o.Record().Slug)
+}
+
+func (s *Service) receiptFor(index *api.Envelope, p *command.Arrive, slug string) (*api.Envelope, error) {
+	send, err := s.sender(index.Organization, index.ToKey, &p.From)
+	if err != nil {
+		return nil, err
+	}
+	return send.sealJSON(api.EnvelopeReceipt, receipt{Frozen: p.Frozen, Slug: slug})
+}

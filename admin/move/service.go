@@ -1,0 +1,71 @@
+package move
+
+import (
+	"context"
+	"net/url"
+	"time"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// Service is one cluster's side of moves. All fields are required. It is safe for concurrent use. Its errors are *directory.Error.
+type Service struct {
+	ledger.Ledger
+	Keyring  *seal.Keyring
+	Identity seal.Identity
+	Region   directory.Region
+	Now      func() time.Time
+}
+
+// Operations lists the API operations that the service runs.
+func (s *Service) Operations() []api.Bound {
+	do := api.Do
+	return []api.Bound{
+		api.Bind(do.GetMove, s.get), api.Bind(do.RequestMove, s.request), api.Bind(do.ConsentToMove, s.consent), api.Bind(do.CancelMove, s.cancel),
+		api.Bind(do.FreezeMove, s.freeze), api.Bind(do.UnfreezeMove, s.unfreeze), api.Bind(do.CreateArchive, s.archive), api.Bind(do.FinishMove, s.finish),
+		api.Bind(do.GetDestination, s.destination), api.Bind(do.AddArchivePart, s.addPart), api.Bind(do.ListArchiveParts, s.listParts),
+		api.Bind(do.DeleteArchiveParts, s.deleteParts), api.Bind(do.ImportArchive, s.arrive),
+	}
+}
+
+func (s *Service) here() directory.Cluster {
+	return directory.Cluster{Region: s.Region, ID: s.Identity.Cluster, Key: s.Keyring.PublicKey(s.Identity)}
+}
+
+func (s *Service) destination(context.Context, api.At, api.None) (api.Destination, error) {
+	return destinationOf(s.here()), nil
+}
+
+func destinationOf(c directory.Cluster) api.Destination {
+	return api.Destination{Region: c.Region.ID, Name: c.Region.Name, Cluster: c.ID, URL: c.Region.URL, LoginURL: c.Region.LoginURL, Key: c.Key}
+}
+
+// clusterOf validates the description of another cluster.
+func (s *Service) clusterOf(d api.Destination) (directory.Cluster, error) {
+	c := directory.Cluster{Region: directory.Region{ID: d.Region, Name: d.Name, URL: d.URL, LoginURL: d.LoginURL}, ID: d.Cluster, Key: d.Key}
+	_, badKey := s.Keyring.Shared(s.Identity, s.here().Key, d.Key)
+	switch {
+	case badKey != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
+		return c, directory.Errorf(directory.KindInvalid, "", "this is not a destination as the other cluster gives it")
+	case d.Cluster == s.Identity.Cluster:
+		return c, conflict("the destination is this cluster")
+	}
+	return c, nil
+}
+
+// hostOf returns the host of a web address, and nothing for other texts.
+func hostOf(address string) string {
+	if u, err := url.Parse(address); err == nil && (u.Scheme == "https" || u.Scheme == "http") {
+		return u.Hostname()
+	}
+	return ""
+}
+
+var errQuiet = conflict("the region is in quiet mode and may be a drill, so it takes no part in moves")
+
+func conflict(format string, args ...any) error {
+	return directory.Errorf(directory.KindConflict, "", format, args...)
+}

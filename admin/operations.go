@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// Operations lists those of the API that the console and its parts run, each with its method.
+func (s *Service) Operations() []api.Bound {
+	do := api.Do
+	return slices.Concat(s.access.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Bound{
+		api.Bind(do.GetSettings, s.getSettings), api.Bind(do.PutSettings, s.putSettings), api.Bind(do.ListMembers, s.listMembers), api.Bind(do.RemoveMember, s.removeMember),
+		api.Bind(do.AllowMember, s.allowMember), api.Bind(do.KeepMember, s.keepMember),
+		api.Bind(do.TransferLeader, s.transferLeader), api.Bind(do.GetQuiet, s.getQuiet), api.Bind(do.EndQuiet, s.endQuiet),
+		api.Bind(do.GetLastBackup, s.getLastBackup), api.Bind(do.GetBackup, s.getBackup), api.Bind(do.CreateBackup, s.createBackup),
+		api.Bind(do.CreateApplication, s.createApplication), api.Bind(do.ListApplications, s.listApplications), api.Bind(do.GetApplication, s.getApplication),
+		api.Bind(do.UpdateApplication, s.updateApplication), api.Bind(do.DeleteApplication, s.deleteApplication),
+		api.Bind(do.RotateApplicationSecret, s.rotateApplicationSecret), api.Bind(do.FinishApplicationRotation, s.finishApplicationRotation),
+		api.Bind(do.CreateRole, s.createRole), api.Bind(do.ListRoles, s.listRoles), api.Bind(do.GetRole, s.getRole), api.Bind(do.UpdateRole, s.updateRole),
+		api.Bind(do.DeleteRole, s.deleteRole),
+		api.Bind(do.CreateOrganization, s.createOrganization), api.Bind(do.ListOrganizations, s.listOrganizations), api.Bind(do.GetOrganization, s.getOrganization),
+		api.Bind(do.UpdateOrganization, s.updateOrganization), api.Bind(do.DeleteOrganization, s.deleteOrganization),
+		api.Bind(do.CreateKey, s.createKey), api.Bind(do.ListKeys, s.listKeys), api.Bind(do.RevokeKey, s.revokeKey), api.Bind(do.CreateOrganizationKey, s.createOrganizationKey),
+		api.Bind(do.ListOrganizationKeys, s.listKeys), api.Bind(do.RevokeOrganizationKey, s.revokeKey), api.Bind(do.CreateConsoleLink, s.createConsoleLink),
+		api.Bind(do.CreateSetupLink, s.createSetupLink), api.Bind(do.ListSetupLinks, s.listSetupLinks), api.Bind(do.RevokeSetupLink, s.revokeSetupLink),
+		api.Bind(do.ListKeyDescendants, s.listKeyDescendants), api.Bind(do.ListOrganizationKeyDescendants, s.listKeyDescendants),
+		api.Bind(do.CreateScimToken, s.createToken), api.Bind(do.ListScimTokens, ledger.In(s.Ledger, s.listTokens)), api.Bind(do.RevokeScimToken, s.revokeToken),
+		api.Bind(do.CreateScimClient, s.createSCIMClient), api.Bind(do.ListScimClients, ledger.In(s.Ledger, s.listSCIMClients)), api.Bind(do.GetScimClient, ledger.In(s.Ledger, s.getSCIMClient)),
+		api.Bind(do.DeleteScimClient, s.deleteSCIMClient),
+		api.Bind(do.PutSchema, s.putSchema), api.Bind(do.ListSchemas, ledger.In(s.Ledger, s.listSchemas)), api.Bind(do.GetSchema, ledger.In(s.Ledger, s.getSchema)), api.Bind(do.DeleteSchema, s.deleteSchema),
+		api.Bind(do.ListSyncLog, s.listSyncLog), api.Bind(do.GetSyncRow, ledger.In(s.Ledger, s.getSyncRow)), api.Bind(do.SaveSyncLog, s.saveSyncLog),
+		api.Bind(do.ListAudit, s.listAudit), api.Bind(do.SaveAudit, s.saveAudit), api.Bind(do.ListRegionAudit, s.listAudit), api.Bind(do.SaveRegionAudit, s.saveAudit),
+		api.Bind(do.ExportAudit, s.exportAudit), api.Bind(do.ExportRegionAudit, s.exportAudit),
+		api.Bind(do.InviteUser, s.inviteUser), api.Bind(do.SendInvitation, s.sendInvitation), api.Bind(do.ListUsers, s.listUsers), api.Bind(do.GetUser, s.getUser),
+		api.Bind(do.UpdateUser, s.updateUser), api.Bind(do.DeleteUser, s.deleteUser), api.Bind(do.ConvertUsers, s.convertUsers), api.Bind(do.RenameUsers, s.renameUsers),
+		api.Bind(do.ListDeletedUsers, s.listDeletedUsers), api.Bind(do.EraseUser, s.eraseUser), api.Bind(do.RestoreUser, s.restoreUser),
+		api.Bind(do.ListAttributes, s.listAttributes), api.Bind(do.ListUserAttributes, ledger.In(s.Ledger, s.listUserAttributes)), api.Bind(do.PutReferenceIds, s.putReferenceIDs),
+		api.Bind(do.ListCredentials, s.listCredentials), api.Bind(do.DeleteCredentials, s.deleteCredentials),
+		api.Bind(do.DeleteGroup, ledger.In(s.Ledger, s.deleteGroup)), api.Bind(do.ListRolesToGive, s.listRoles),
+		api.Bind(do.ListSignIns, s.listSignIns), api.Bind(do.PreviewSignIn, s.previewSignIn), api.Bind(do.SaveSignIns, s.saveSignIns), api.Bind(do.ListSessions, s.listSessions),
+		api.Bind(do.EndAllSessions, s.endAllSessions), api.Bind(do.EndSession, s.endSession), api.Bind(do.EndUserSessions, ledger.In(s.Ledger, s.endUserSessions)),
+		api.Bind(do.ListLinks, s.listLinks), api.Bind(do.ListUserLinks, s.listUserLinks), api.Bind(do.DeleteLinks, s.deleteLinks), api.Bind(do.DeleteLink, s.deleteLink),
+		api.Bind(do.CreateConnection, s.putConnection), api.Bind(do.ListConnections, ledger.In(s.Ledger, s.listConnections)), api.Bind(do.GetConnection, s.getConnection),
+		api.Bind(do.ReplaceConnection, s.putConnection), api.Bind(do.DeleteConnection, s.deleteConnection), api.Bind(do.EnableConnection, s.switchConnection(true)),
+		api.Bind(do.DisableConnection, s.switchConnection(false)), api.Bind(do.RotateSecret, s.rotateSecret), api.Bind(do.DropPreviousSecret, s.dropPreviousSecret),
+		api.Bind(do.StopRequiringSSO, s.stopRequiringSSO), api.Bind(do.PinAlgorithm, s.pinAlgorithm), api.Bind(do.ListProviders, s.listProviders),
+		api.Bind(do.CreateConnectionRequest, s.createConnectionRequest), api.Bind(do.ListConnectionRequests, ledger.In(s.Ledger, s.listConnectionRequests)),
+		api.Bind(do.GetConnectionRequest, s.getConnectionRequest), api.Bind(do.EditConnectionRequest, s.editConnectionRequest),
+		api.Bind(do.DeleteConnectionRequest, s.deleteConnectionRequest), api.Bind(do.GetConnectionSetup, ledger.In(s.Ledger, s.getConnectionSetup)),
+		api.Bind(do.CheckConnectionRequest, ledger.In(s.Ledger, s.checkConnectionRequest)), api.Bind(do.SubmitConnectionRequest, s.stepConnectionRequest(directory.StepSubmit)),
+		api.Bind(do.WithdrawConnectionRequest, s.stepConnectionRequest(directory.StepWithdraw)), api.Bind(do.ReturnConnectionRequest, s.stepConnectionRequest(directory.StepReturn)),
+		api.Bind(do.ApproveConnectionRequest, s.approveConnectionRequest), api.Bind(do.ActivateConnectionRequest, s.stepConnectionRequest(directory.StepActivate)),
+		api.Bind(do.DisableConnectionRequest, s.stepConnectionRequest(directory.StepDisable)), api.Bind(do.EnableConnectionRequest, s.stepConnectionRequest(directory.StepEnable)),
+		api.Bind(do.ReviewConnectionRequests, s.reviewConnectionRequests),
+		api.Bind(do.ReviewRequests, s.reviewRequests), api.Bind(do.RequestDirectorySync, s.stepSync(syncRequest)),
+		api.Bind(do.WithdrawDirectorySync, s.stepSync(syncWithdraw)), api.Bind(do.ReturnDirectorySync, s.reviewSync(syncReturn)),
+		api.Bind(do.ApproveDirectorySync, s.reviewSync(syncApprove)), api.Bind(do.ActivateDirectorySync, s.stepSync(syncActivate)),
+		api.Bind(do.ClaimDomain, s.claimDomain), api.Bind(do.ListDomains, ledger.In(s.Ledger, s.listDomains)), api.Bind(do.GetDomain, s.getDomain), api.Bind(do.DeleteDomain, s.deleteDomain),
+		api.Bind(do.VerifyDomain, ledger.In(s.Ledger, s.verifyDomain)), api.Bind(do.LookUpDomain, s.lookUpDomain),
+		api.Bind(do.ImportPart, s.importPart),
+	})
+}

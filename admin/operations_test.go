@@ -1,0 +1,77 @@
+package admin_test
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// least says a second time who may do what, so that nothing is opened to more people by a slip in one place.
+var least = map[api.Authority]string{
+	api.Operator: `lookUpDomain listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
+		rotateRegionWebhookSecret finishRegionWebhookRotation replayRegionWebhook testRegionWebhook listRoles getRole getSettings putSettings
+		createOrganization listOrganizations deleteOrganization createApplication listApplications getApplication updateApplication
+		deleteApplication rotateApplicationSecret finishApplicationRotation createConnection replaceConnection deleteConnection listProviders
+		returnConnectionRequest approveConnectionRequest disableConnectionRequest enableConnectionRequest reviewConnectionRequests
+		reviewRequests returnDirectorySync approveDirectorySync listMembers listRegionAudit saveRegionAudit createRole updateRole deleteRole
+		createKey listKeys listKeyDescendants revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup createBackup
+		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
+		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
+		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource`,
+	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys listOrganizationKeyDescendants revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
+		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
+		getBrand
+		requestDirectorySync withdrawDirectorySync activateDirectorySync updateOrganization createScimToken listScimTokens revokeScimToken
+		createScimClient listScimClients getScimClient deleteScimClient approveScimClient putSchema listSchemas getSchema deleteSchema eraseUser
+		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
+		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
+		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit`,
+	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
+		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
+		createTeam deleteTeam listUserAttributes explainUserAccess`,
+	api.Person: `getTeam updateTeam listTeamMembers putTeamMember removeTeamMember`,
+	api.BreakGlass: `getOrganization listConnections enableConnection disableConnection getConnection rotateSecret dropPreviousSecret pinAlgorithm
+		createConnectionRequest listConnectionRequests getConnectionRequest editConnectionRequest deleteConnectionRequest getConnectionSetup
+		stopRequiringSSO checkConnectionRequest submitConnectionRequest withdrawConnectionRequest activateConnectionRequest claimDomain
+		listDomains getDomain deleteDomain verifyDomain`,
+}
+
+// Every operation refuses callers that are less than it wants, and those of another organization.
+func TestOperations(t *testing.T) {
+	h := newHarness(t)
+	const mine, theirs = "mine", "theirs" // nothing is looked up for those who may not ask
+	listed := 0
+	for _, o := range wantingRights() {
+		t.Run(o.ID, func(t *testing.T) {
+			if !slices.Contains(strings.Fields(least[o.Least]), o.ID) {
+				t.Fatalf("authority %d may do it, and this test does not say so", o.Least)
+			}
+			listed++
+			refused := func(at api.At, kind directory.Kind) {
+				t.Helper()
+				_, err := h.Bound(o, at)
+				wantError(t, err, kind, "")
+			}
+			refused(api.At{}, directory.KindNotFound)
+			for other := range api.Operator {
+				caller := api.Caller{Authority: other, Organization: mine}
+				refused(api.At{Caller: caller, Organization: theirs}, directory.KindNotFound)
+				if !other.May(o.Least) {
+					refused(api.At{Caller: caller, Organization: mine}, directory.KindForbidden)
+				}
+			}
+		})
+	}
+	if want := len(strings.Fields(strings.Join(slices.Collect(maps.Values(least)), " "))); listed != want {
+		t.Errorf("%d operations are there, and %d are in the list of this test", listed, want)
+	}
+}
+
+// wantingRights lists the operations but for those that people run about themselves.
+func wantingRights() []api.Row {
+	return slices.DeleteFunc(slices.Clone(api.Rows()), func(o api.Row) bool { return o.Right == "" })
+}

@@ -1,0 +1,317 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/net/idna"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// The values of scim_token_mode.
+const (
+	tokenModeMany   = "many"
+	tokenModeSingle = "single"
+)
+
+// scimBase returns an organization's SCIM base URL, which is there while SCIM is active.
+func (s *Service) scimBase(org *directory.Organization) string {
+	if org.SCIM != directory.SCIMActive {
+		return ""
+	}
+	return s.deps.Region.SCIMBase(org.ID)
+}
+
+// showOrganization returns an organization with the addresses that its people need.
+func (s *Service) showOrganization(org *directory.Organization) api.Organization {
+	shown := api.Organization{
+		ID: string(org.ID), Slug: org.Slug, OrganizationFields: chosenOfOrganization(org), SCIMBase: s.scimBase(org), SCIMNote: org.SCIMNote,
+		LoginURL: s.deps.Region.LoginURL + "/" + org.Slug, Created: org.Created.UTC(), Modified: org.Modified.UTC(),
+	}
+	shown.Principal, shown.SignIn.SessionLifetime = org.PrincipalName(), seconds(org.SignIn.Lifetime())
+	return shown
+}
+
+func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
+	fields := api.OrganizationFields{
+		Profile: string(org.Profile), SCIM: org.SCIM.String(), TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Phone: showPhone(org.Phone),
+		SignIn: api.SignInPolicy{
+			SessionLifetime: seconds(org.SignIn.SessionLifetime), SessionIdle: seconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
+		},
+	}
+	copyAlike(&fields, &org.OrganizationFields)
+	if org.SingleToken {
+		fields.TokenMode = tokenModeSingle
+	}
+	if org.RootEmail != "" {
+		fields.Root = &api.Root{Email: org.RootEmail}
+	}
+	return fields
+}
+
+// chooseForOrganization gives an organization the chosen fields; the slices of the record that it came from are never written.
+func chooseForOrganization(org *directory.Organization, in *api.OrganizationFields) (err error) {
+	copyAlike(&org.OrganizationFields, in)
+	org.Name, org.Domains = strings.TrimSpace(in.Name), ledger.Each(in.Domains, foldDomain)
+	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
+	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
+	org.SignIn = directory.SignInPolicy{
+		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
+	}
+	org.BreakGlass, org.Phone, org.RootEmail = ledger.Each(in.BreakGlass, foldAddress), phoneOf(in.Phone), ""
+	if in.Root != nil {
+		org.RootEmail = foldAddress(in.Root.Email)
+	}
+	if in.SCIM != "" {
+		if org.SCIM, err = directory.ParseProvisioningState(in.SCIM); err != nil {
+			return err
+		}
+	}
+	if in.DeletePolicy != "" {
+		org.DeletePolicy, err = directory.ParseDeletePolicy(in.DeletePolicy)
+	}
+	return err
+}
+
+// copyAlike copies the fields that have the same name and type in two structs. Only the others need a line each way.
+func copyAlike[To, From any](to *To, from *From) {
+	for field, value := range reflect.ValueOf(from).Elem().Fields() {
+		if same := reflect.ValueOf(to).Elem().FieldByName(field.Name); same.CanSet() && same.Type() == field.Type {
+			same.Set(value)
+		}
+	}
+}
+
+func showPhone(p directory.PhonePolicy) api.PhonePolicy {
+	return api.PhonePolicy{MayChange: p.MayChange, MustConfirm: p.MustConfirm}
+}
+
+func phoneOf(p api.PhonePolicy) directory.PhonePolicy {
+	return directory.PhonePolicy{MayChange: p.MayChange, MustConfirm: p.MustConfirm}
+}
+
+// seconds returns a span of ledger time as the API counts it; microseconds returns one of the API as the ledger does.
+func seconds(t directory.Time) int64 { return int64(t) / int64(time.Second/time.Microsecond) }
+
+func microseconds(seconds int64) directory.Time {
+	return directory.Time(seconds * int64(time.Second/time.Microsecond))
+}
+
+// createOrganization makes an organization. Somebody who makes it may say that SCIM is active from the beginning. Errors:
+// KindInvalid with the field, KindForbidden for what the plan does not include, KindConflict when the slug or a domain
+// belongs to another organization of the region.
+func (s *Service) createOrganization(ctx context.Context, at api.At, in api.NewOrganization) (api.Organization, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Organization{}, err
+	}
+	org := directory.Organization{ID: directory.OrganizationID(s.deps.NewID())}
+	org.Slug = in.Slug
+	if err := chooseForOrganization(&org, &in.OrganizationFields); err != nil {
+		return api.Organization{}, err
+	}
+	if err := beginProvisioning(view.Settings(), &org, in.SCIM != ""); err != nil {
+		return api.Organization{}, err
+	}
+	if err := validateOrganization(&org); err != nil {
+		return api.Organization{}, err
+	}
+	if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
+		return api.Organization{}, err
+	}
+	at.Organization = string(org.ID)
+	result, err := s.Propose(ctx, at, &command.CreateOrganization{OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
+	if err != nil {
+		return api.Organization{}, err
+	}
+	org.Created, org.Modified = result.Created, result.Modified
+	return s.showOrganization(&org), nil
+}
+
+// getOrganization finds an organization. Errors: KindNotFound.
+func (s *Service) getOrganization(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.Organization{}, err
+	}
+	shown := s.showOrganization(o.Record())
+	shown.SCIMPath = o.SCIMPath()
+	return shown, nil
+}
+
+// listOrganizations returns a page of the organizations in which the caller acts, by id. Those made or deleted between two pages may be missing, never twice.
+func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.OrganizationQuery) (api.Organizations, error) {
+	size, after, err := ledger.Bounds(in.Paging)
+	if err != nil {
+		return api.Organizations{}, err
+	}
+	if after != "" && !organizationID.MatchString(after) {
+		return api.Organizations{}, ledger.BadToken()
+	}
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Organizations{}, err
+	}
+	if in.Slug != "" || in.ReferenceID != nil {
+		o, ok := view.OrganizationBySlug(in.Slug)
+		if in.ReferenceID != nil {
+			o, ok = view.OrganizationByReferenceID(*in.ReferenceID)
+		}
+		if ok && at.ActsIn(string(o.Record().ID)) && (in.Slug == "" || in.Slug == o.Record().Slug) {
+			return api.Organizations{Organizations: []api.Organization{s.showOrganization(o.Record())}}, nil
+		}
+		return api.Organizations{}, nil
+	}
+	search := directory.Fold(strings.TrimSpace(in.Search))
+	rest := ledger.Where(ledger.Show(view.Organizations(), (*state.Organization).Record), func(o *directory.Organization) bool {
+		return string(o.ID) > after && at.ActsIn(string(o.ID)) && mentions(o, search)
+	})
+	page, next := ledger.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
+	return api.Organizations{NextPage: next, Organizations: ledger.Each(page, s.showOrganization)}, nil
+}
+
+// mentions reports whether an organization has a folded text in its name, slug or a domain, or as its reference id.
+func mentions(o *directory.Organization, text string) bool {
+	return text == "" || strings.Contains(directory.Fold(o.Name), text) || strings.Contains(o.Slug, text) || directory.Fold(o.ReferenceID) == text ||
+		slices.ContainsFunc(o.Domains, func(domain string) bool { return strings.Contains(domain, text) })
+}
+
+// organizationID is what seal.NewID makes.
+var organizationID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// updateOrganization changes the named fields; an owner may change some of them. Errors as for createOrganization, KindNotFound, and
+// KindConflict when SCIM cannot take the step: directory.ProvisioningState.May does not allow it, or sign-in is not live yet.
+func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patch[api.OrganizationChange]) (api.Organization, error) {
+	if err := ownersMayName(at.Authority, in.Names()); err != nil {
+		return api.Organization{}, err
+	}
+	var org directory.Organization
+	err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
+		org = *o.Record()
+		required := org.SignIn.RequireSSO
+		chosen, err := ledger.Onto(in, api.OrganizationChange{OrganizationFields: chosenOfOrganization(&org)})
+		if err != nil {
+			return err
+		}
+		if err := chooseForOrganization(&org, &chosen.OrganizationFields); err != nil {
+			return err
+		}
+		if err := changeProvisioning(view.Settings(), o, &org); err != nil {
+			return err
+		}
+		if err := validateOrganization(&org); err != nil {
+			return err
+		}
+		if err := withholdable(o, org.Withheld); err != nil {
+			return err
+		}
+		if slices.Contains(in.Names(), "break_glass") { // those that are there may stay when their domain goes
+			if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
+				return err
+			}
+		}
+		if org.SignIn.RequireSSO && !required && at.Authority != api.Operator && o.Federated() && lastThroughProvider(o) == 0 {
+			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
+				"nobody has signed in through the identity provider yet: try that first, or people would be locked out")
+		}
+		result, err := s.Propose(ctx, at, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
+		if err != nil {
+			return err
+		}
+		org.Modified = result.Modified
+		return s.signOutFormer(ctx, at, o, &org)
+	})
+	if err != nil {
+		return api.Organization{}, err
+	}
+	return s.showOrganization(&org), nil
+}
+
+// ownersMayName refuses the names of fields that are for the operator.
+func ownersMayName(role api.Authority, names []string) error {
+	fields := api.FieldsOf(reflect.TypeFor[api.OrganizationFields](), nil)
+	for _, name := range names {
+		forOwners := slices.ContainsFunc(fields, func(f api.Field) bool { return f.Path == name && f.Tag.Get("may") == "owner" })
+		if role != api.Operator && !forOwners {
+			return directory.Errorf(directory.KindForbidden, name, "%s is for the operator of the service to change", name)
+		}
+	}
+	return nil
+}
+
+// signOutFormer ends the sessions of those who stood for the organization and do not any more: the root user's when it has
+// another address, and with them those of break-glass addresses that are gone, because they act as the root user.
+func (s *Service) signOutFormer(ctx context.Context, at api.At, o *state.Organization, next *directory.Organization) error {
+	root, ok := o.RootUser()
+	if !ok {
+		return nil
+	}
+	for session := range o.SessionsOf(root.Number) {
+		former := session.Kind == directory.SessionBreakGlass && next.AccountKind(session.Email) != directory.AccountBreakGlass ||
+			session.Kind == directory.SessionLocal && root.Email() != next.RootEmail
+		if !former {
+			continue
+		}
+		if _, err := s.Propose(ctx, at, &command.EndSessions{ID: session.ID, Cause: "address changed"}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteOrganization removes an organization and everything in it, after saving a copy. Errors: KindNotFound.
+func (s *Service) deleteOrganization(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	return api.None{}, s.recovery.Delete(ctx, at)
+}
+
+// maxPrincipal bounds the name of a connection's principal, in bytes.
+const maxPrincipal = 100
+
+// maxAddress is the longest e-mail address, in bytes (RFC 5321 §4.5.3.1.3 less the angle brackets).
+const maxAddress = 254
+
+func validateOrganization(org *directory.Organization) error {
+	if len(org.RootEmail) > maxAddress {
+		return directory.Errorf(directory.KindInvalid, "root.email", "an e-mail address has at most %d characters", maxAddress)
+	}
+	if err := directory.ValidateText("name", org.Name); err != nil {
+		return err
+	}
+	if err := directory.ValidateText("scim_principal", org.Principal); err != nil {
+		return err
+	}
+	if len(org.Principal) > maxPrincipal {
+		return directory.Errorf(directory.KindInvalid, "scim_principal", "scim_principal must have at most %d characters", maxPrincipal)
+	}
+	return org.Validate()
+}
+
+func foldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
+
+// foldDomain leaves letters beyond ASCII alone: a look-alike must be refused, not corrected.
+func foldDomain(domain string) string {
+	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
+}
+
+// asciiDomain returns the ASCII form of a domain that is written as it is spoken (IDNA), such as bücher.example. One whose letters only look
+// like ASCII comes back as it was.
+func asciiDomain(name string) string {
+	ascii, err := idna.Lookup.ToASCII(name)
+	labels := strings.Split(ascii, ".")
+	for i, label := range strings.Split(name, ".") {
+		if err != nil || i >= len(labels) || label != labels[i] && !strings.HasPrefix(labels[i], "xn--") {
+			return name
+		}
+	}
+	return ascii
+}

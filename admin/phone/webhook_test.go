@@ -1,0 +1,108 @@
+package phone_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"domicile/admin/phone"
+	"domicile/admin/phone/phonetest"
+	"domicile/internal/egress"
+	"domicile/internal/egress/egresstest"
+	"domicile/internal/seal"
+)
+
+func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
+	t.Helper()
+	client := egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, Last: egresstest.Loopback(t)})
+	hook, err := phone.NewWebhook(address, seal.NewSecret(secret), client, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return hook
+}
+
+// The receiver finds the signature right, and gets one message however often it is tried.
+func TestWebhook(t *testing.T) {
+	secret := seal.RandomText(32)
+	var got []phone.Message
+	receiver := phonetest.Receiver(secret, func(m phone.Message) { got = append(got, m) })
+	var asked atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if asked.Add(1) == 1 {
+			w.WriteHeader(http.StatusBadGateway)
+			return
+		}
+		receiver.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	want := phone.Message{ID: "one", To: own, Text: "1234 5678 <is> your code", Code: "12345678"}
+	if err := newWebhook(t, server.URL, "whsec_"+secret).Send(t.Context(), want); err != nil || len(got) != 1 || got[0] != want {
+		t.Errorf("%v, %+v", err, got)
+	}
+	if err := newWebhook(t, server.URL, seal.RandomText(32)).Send(t.Context(), want); err == nil || len(got) != 1 {
+		t.Errorf("with another secret: %v, %+v", err, got)
+	}
+}
+
+// Whatever the service at the other end does, Send returns in time, and says nothing about the message or the address.
+func TestWebhook_troubles(t *testing.T) {
+	secret := seal.RandomText(32)
+	var asked atomic.Int32
+	answer := func(status int) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Location", "/elsewhere")
+			w.WriteHeader(status)
+		}
+	}
+	hang := func(_ http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body) // only then does the server notice that the client has gone
+		<-r.Context().Done()
+	}
+	for name, test := range map[string]struct {
+		handle http.HandlerFunc
+		again  bool
+		want   error
+	}{
+		"no such number": {answer(http.StatusUnprocessableEntity), false, phone.ErrNumber},
+		"not our secret": {answer(http.StatusUnauthorized), false, nil},
+		"moved":          {answer(http.StatusTemporaryRedirect), false, nil},
+		"busy":           {answer(http.StatusTooManyRequests), true, nil},
+		"broken":         {answer(http.StatusInternalServerError), true, nil},
+		"hangs":          {hang, true, egress.ErrTimeout},
+	} {
+		t.Run(name, func(t *testing.T) {
+			asked.Store(0)
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				asked.Add(1)
+				test.handle(w, r)
+			}))
+			defer server.Close()
+			ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+			defer cancel()
+			err := newWebhook(t, server.URL+"/?key=hidden", secret).Send(ctx, phone.Message{ID: "one", To: own, Code: "12345678"})
+			if err == nil || test.want != nil && !errors.Is(err, test.want) || (asked.Load() > 1) != test.again {
+				t.Errorf("%v after %d tries", err, asked.Load())
+			}
+			for _, canary := range []string{"hidden", own, "12345678"} {
+				if strings.Contains(err.Error(), canary) {
+					t.Errorf("the error says %q: %v", canary, err)
+				}
+			}
+		})
+	}
+}
+
+func TestNewWebhook_secret(t *testing.T) {
+	for _, secret := range []string{"", "short", "whsec_", "not base64 at all, and long enough"} {
+		if _, err := phone.NewWebhook("https://sms.example", seal.NewSecret(secret), egress.New(egress.Config{}), time.Now); err == nil {
+			t.Errorf("%q is taken", secret)
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package admin
+
+import (
+	"context"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// beginProvisioning checks a new organization's plan and decides its SCIM state: its own, if that was asked for, else what the
+// settings say for those that ask for none, as far as the plan includes SCIM.
+func beginProvisioning(settings *directory.Settings, org *directory.Organization, asked bool) error {
+	if err := planExists(settings, org.Plan); err != nil {
+		return err
+	}
+	if asked {
+		return mayProvision(settings, org)
+	}
+	if settings.Allows(org.Plan).SCIM {
+		org.SCIM = settings.NewSCIM
+	}
+	return nil
+}
+
+// changeProvisioning checks the step from the organization that is there to next. What stays as it is may stay, even where
+// plan or settings would not allow it any more: the services check plan and state at each request.
+func changeProvisioning(settings *directory.Settings, o *state.Organization, next *directory.Organization) error {
+	old := o.Record()
+	if next.Plan != old.Plan {
+		if err := planExists(settings, next.Plan); err != nil {
+			return err
+		}
+	}
+	if next.SCIM == old.SCIM {
+		return nil
+	}
+	if !old.SCIM.May(next.SCIM) {
+		return directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot become %s", old.SCIM, next.SCIM)
+	}
+	if err := mayProvision(settings, next); err != nil {
+		return err
+	}
+	switched := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
+	if switched && !settings.SCIMWithoutSignIn && settings.Allows(next.Plan).SignIn && !o.Federated() {
+		return directory.Errorf(directory.KindConflict, "scim",
+			"SCIM cannot become %s before sign-in is live: add an enabled OpenID Connect connection first, "+
+				"or set scim_without_sign_in in the region's settings", next.SCIM)
+	}
+	return nil
+}
+
+// provisioned returns the data of an organization whose plan includes SCIM. Errors: KindNotFound, KindForbidden.
+func (s *Service) provisioned(ctx context.Context, at api.At) (*state.Organization, error) {
+	view, o, err := s.Read(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	if allowed := view.Settings().Allows(o.Record().Plan); !allowed.SCIM {
+		return nil, notInPlan("", "SCIM", allowed.Name)
+	}
+	return o, nil
+}
+
+func planExists(settings *directory.Settings, plan string) error {
+	if settings.HasPlan(plan) {
+		return nil
+	}
+	return directory.Errorf(directory.KindInvalid, "plan", "the region's settings have no plan %q", directory.Cut(plan, 100))
+}
+
+// mayProvision refuses SCIM, on its way or active, to an organization whose plan does not include it.
+func mayProvision(settings *directory.Settings, org *directory.Organization) error {
+	if allowed := settings.Allows(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
+		return notInPlan("scim", "SCIM", allowed.Name)
+	}
+	return nil
+}
+
+// notInPlan is the refusal of what a plan does not include.
+func notInPlan(field, what, plan string) error {
+	if plan == "" {
+		return directory.Errorf(directory.KindForbidden, field,
+			"the organization has no plan, and the region's settings name no default plan: it may not use %s", what)
+	}
+	return directory.Errorf(directory.KindForbidden, field, "the plan %q does not include %s", plan, what)
+}

@@ -1,0 +1,51 @@
+package admin_test
+
+import (
+	"bytes"
+	"io"
+	"testing"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// A region that was restored says so and what waits, until an operator says that it is the real one.
+func TestQuiet(t *testing.T) {
+	h := newHarness(t)
+	h.settle(t, api.Settings{})
+	run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+		Name: "Acme", Root: &api.Root{Email: "root@acme.example"},
+	}})
+	if found := run(t, h, api.Do.GetQuiet, at()); found.Since != nil || found.Mails != 1 {
+		t.Fatalf("a region that was never restored: %+v", found)
+	}
+	run(t, h, api.Do.EndQuiet, at(), api.EndQuiet{Drop: true})
+	if found := run(t, h, api.Do.GetQuiet, at()); found.Mails != 1 {
+		t.Fatalf("a region that is not quiet forgot its mail: %+v", found)
+	}
+	view := h.ledger.FSM.View()
+	var snapshot bytes.Buffer
+	if err := view.WithQuiet(view.At()).Snapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+		t.Fatal(err)
+	}
+	if h.ledger.FSM.View().Digest() != view.Digest() {
+		t.Error("a restored region has another digest than the lost one")
+	}
+	if found := run(t, h, api.Do.GetQuiet, at()); found.Since == nil || found.Mails != 1 {
+		t.Fatalf("the restored region: %+v", found)
+	}
+	run(t, h, api.Do.EndQuiet, at(), api.EndQuiet{Drop: true})
+	if found := run(t, h, api.Do.GetQuiet, at()); found.Since != nil || found.Mails != 0 {
+		t.Errorf("the real region: %+v", found)
+	}
+}
+
+func TestAllowMember_nobody(t *testing.T) {
+	h := newHarness(t)
+	for _, name := range []string{"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has"} {
+		refused(t, h, api.Do.AllowMember, at("", name), directory.KindNotFound, "")
+	}
+}

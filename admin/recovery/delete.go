@@ -1,0 +1,67 @@
+package recovery
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/telemetry"
+)
+
+// Both timeouts together are far below directory.FreezeTTL, and below that of the command line.
+const (
+	copyTimeout   = 15 * time.Second
+	deleteTimeout = 10 * time.Second
+)
+
+// Delete deletes an organization. If the region keeps backups, it first stops the organization's writes and saves a copy. A copy that fails
+// does not prevent the deletion.
+func (s *Service) Delete(ctx context.Context, at api.At) error {
+	return ledger.UntilFresh(func() error {
+		view, err := s.current(ctx)
+		if err != nil {
+			return err
+		}
+		if s.Backups == nil || view.QuietSince() != 0 || view.Level() < command.TenthLevel {
+			_, err := s.Propose(ctx, at, &command.DeleteOrganization{})
+			return err
+		}
+		freeze, err := s.Propose(ctx, at, &command.FreezeOrganization{})
+		if err != nil {
+			return err
+		}
+		// The organization accepts no writes now, so the deletion continues even if the caller has gone.
+		detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), copyTimeout+deleteTimeout)
+		defer cancel()
+		deletion := new(command.DeleteOrganization)
+		if name, err := s.saveCopy(detached, at, freeze.Seq); err == nil {
+			deletion.Copy, deletion.Frozen = name, freeze.Version
+		} else {
+			telemetry.EventFrom(ctx).SetError("copy_failed")
+			s.Logger.Warn("cannot save a copy of the organization; it is deleted anyway, and can be restored only from a backup",
+				"organization", at.Organization, "error", err)
+		}
+		_, err = s.Propose(detached, at, deletion)
+		return err
+	})
+}
+
+// saveCopy saves an organization with every write up to seq, and returns the name of the file.
+func (s *Service) saveCopy(ctx context.Context, at api.At, seq uint64) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	defer cancel()
+	view, err := s.Viewer.View(ctx, state.AtLeast(seq))
+	if err != nil {
+		return "", err
+	}
+	o, err := ledger.Find(view, at)
+	if err != nil {
+		return "", err
+	}
+	saved, err := s.Backups.AddCopy(ctx, s.Now(), seq, func(w io.Writer) error { return s.Write(w, view.Extract(o)) })
+	return saved.Name, err
+}

@@ -1,0 +1,220 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"domicile/admin/access"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/scim/schema"
+)
+
+// side is an organization at one time, and the region around it.
+type side struct {
+	*state.Organization
+	region *state.View
+}
+
+// planner finds the steps from an organization's current state to that of a backup. It decides on each step from the state after the
+// previous one, and the commands expect the versions that it saw, so it never overwrites a concurrent change.
+type planner struct {
+	then, now side
+	parts     []string // none: all
+	exactly   bool
+	apply     func(now side, s step) side // takes a step or not, and returns the state after it
+
+	part string
+}
+
+// parts are the kinds of resources of an organization, in dependency order. remove takes away what was added since the backup.
+var parts = []struct {
+	name            string
+	restore, remove func(*planner)
+}{
+	{"settings", (*planner).restoreSettings, nil},
+	{"brand", (*planner).restoreBrand, (*planner).removeBrand},
+	{"credentials", (*planner).restoreCredentials, (*planner).removeCredentials},
+	{"schemas", (*planner).restoreSchemas, (*planner).removeSchemas},
+	{"people", (*planner).restorePeople, (*planner).removePeople},
+	{"teams", (*planner).restoreTeams, (*planner).removeTeams},
+	{"rules", (*planner).restoreRules, nil},
+	{"roles", (*planner).restoreGrants, (*planner).removeGrants},
+	{"domains", (*planner).restoreDomains, (*planner).removeDomains},
+	{"sign-in", (*planner).restoreConnections, (*planner).removeConnections},
+	{"webhooks", (*planner).restoreWebhooks, (*planner).removeWebhooks},
+}
+
+// run takes all steps. Removals come last and in reverse order, because other items may depend on what they remove.
+func (p *planner) run() {
+	for _, part := range parts {
+		if p.part = part.name; p.wants(part.name) {
+			part.restore(p)
+		}
+	}
+	for _, part := range slices.Backward(parts) {
+		if p.part = part.name; p.exactly && p.wants(part.name) && part.remove != nil {
+			part.remove(p)
+		}
+	}
+}
+
+func (p *planner) wants(part string) bool { return len(p.parts) == 0 || slices.Contains(p.parts, part) }
+
+func (p *planner) atTenthLevel() bool { return p.now.region.Level() >= command.TenthLevel }
+
+func (p *planner) take(s step) {
+	s.Part = p.part
+	p.now = p.apply(p.now, s)
+}
+
+func (p *planner) restoreBrand() {
+	switch {
+	case p.then.Brand().Version == 0:
+	case p.now.Brand().Version == 0:
+		p.putBrand(returns)
+	default:
+		p.putBrand(changes)
+	}
+}
+
+func (p *planner) removeBrand() {
+	if p.then.Brand().Version == 0 {
+		p.putBrand(goes)
+	}
+}
+
+func (p *planner) putBrand(change string) {
+	old, current := p.then.Brand(), p.now.Brand()
+	if old.BrandFields == current.BrandFields {
+		return
+	}
+	put := &command.PutBrand{ExpectVersion: current.Version, BrandFields: old.BrandFields}
+	p.take(newStep(change, "brand", cmp.Or(old.Name, current.Name, p.now.Record().Name), put).showing(func(at side) []value {
+		b := at.Brand()
+		return []value{shown("name", b.Name), shown("color", b.Color), shown("support_url", b.Support), hidden("logo", b.Logo)}
+	}))
+}
+
+func (p *planner) restoreSchemas() {
+	for old := range p.then.Schemas() {
+		current := orZero(p.now.Schema(old.URN))
+		if current.Document == old.Document {
+			continue
+		}
+		s := newStep(changes, old.URN, old.URN, &command.PutSchema{
+			URN: old.URN, ExpectVersion: current.Version, Resource: old.Resource, Document: old.Document,
+		})
+		if current.Version == 0 {
+			s.Change = returns
+		}
+		// The ledger would refuse this from level 10 on. It is no failure: the schema has more than the backup.
+		if refusal := directory.SchemaGrows(current.Document, old.Document); refusal != nil {
+			s.payload, s.Why = nil, refusal.Detail
+		}
+		p.take(s.showing(schemaValues(old.URN)))
+	}
+}
+
+func (p *planner) removeSchemas() {
+	for current := range p.now.Schemas() {
+		if _, existed := p.then.Schema(current.URN); !existed {
+			p.take(newStep(goes, current.URN, current.URN, &command.DeleteSchema{URN: current.URN}).showing(schemaValues(current.URN)))
+		}
+	}
+}
+
+func schemaValues(urn string) func(side) []value {
+	return func(at side) []value {
+		document := orZero(at.Schema(urn)).Document
+		var names []string
+		if parsed, err := schema.ParseExtension([]byte(document)); err == nil {
+			for _, attribute := range parsed.Attributes {
+				names = append(names, attribute.Name)
+			}
+		}
+		return []value{shown("attributes", names...), hidden("schema", document)}
+	}
+}
+
+// restoreTeams restores manually created teams. The others follow their groups.
+func (p *planner) restoreTeams() {
+	for old := range p.then.KeptTeamsFromName("") {
+		current, exists := p.now.KeptTeam(old.ID)
+		if madeByGroup(p.then, old.ID) || madeByGroup(p.now, old.ID) || exists && current.TeamFields == old.TeamFields {
+			continue
+		}
+		s := newStep(changes, old.ID, old.Name, &command.PutTeam{
+			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
+			ShareName: p.atTenthLevel() && !p.nameTakenSinceBackup(old),
+		})
+		if !exists {
+			s.Change = returns
+		}
+		if !exists && !p.wants("roles") && len(slices.Collect(p.then.GrantsIn(old.ID))) > 0 {
+			s.remark = "without its members, which belong to the part roles"
+		}
+		p.take(s.showing(teamValues(old.ID)))
+	}
+}
+
+// nameTakenSinceBackup reports whether somebody has given a team's name to another team since the backup.
+func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
+	for other := range p.now.KeptTeamsNamed(team.NameKey) {
+		if !madeByGroup(p.now, other.ID) && directory.Fold(p.then.TeamName(other.ID)) != team.NameKey {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *planner) removeTeams() {
+	for current := range p.now.KeptTeamsFromName("") {
+		if _, existed := p.then.KeptTeam(current.ID); !existed && !madeByGroup(p.then, current.ID) && !madeByGroup(p.now, current.ID) {
+			p.take(newStep(goes, current.ID, current.Name, &command.DeleteTeam{ID: current.ID}).showing(teamValues(current.ID)))
+		}
+	}
+}
+
+func teamValues(id directory.TeamID) func(side) []value {
+	return func(at side) []value { return []value{shown("name", orZero(at.KeptTeam(id)).Name)} }
+}
+
+func madeByGroup(at side, team directory.TeamID) bool {
+	group, ok := at.GroupOfTeam(team)
+	return ok && at.Rules().Makes(group)
+}
+
+func (p *planner) restoreRules() {
+	old, current := usable(p.then.Rules().Settings(), p.now), p.now.Rules().Settings()
+	if old.Same(current) {
+		return
+	}
+	s := newStep(changes, "rules", "what groups lead to", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
+	s.Widens = old.OwnerByGroup && !current.OwnerByGroup
+	s.widens = func(before, after side) bool {
+		return access.Compare(before.Organization, after.Organization, access.Ask{Now: after.region.At()}).Gain > 0
+	}
+	p.take(s.showing(func(at side) []value { // The audit log has only the rules of the active mode.
+		settings := at.Rules().Settings()
+		if old.Mode == directory.AccessManual {
+			return []value{hidden("auto", fmt.Sprint(settings.Auto))}
+		}
+		return []value{hidden("manual", fmt.Sprint(settings.Manual))}
+	}))
+}
+
+// usable drops the rules that refer to a role or team that no longer exists, so that the rest can be applied.
+func usable(old *directory.AccessSettings, now side) directory.AccessSettings {
+	next := *old
+	for _, in := range []*directory.AccessRules{&next.Auto, &next.Manual} {
+		in.Roles = slices.DeleteFunc(slices.Clone(in.Roles), func(m directory.GroupRole) bool { return !now.region.HasRole(m.Role) })
+	}
+	next.Manual.Teams = slices.DeleteFunc(slices.Clone(next.Manual.Teams), func(m directory.GroupTeam) bool {
+		_, there := now.KeptTeam(m.Team)
+		return !there
+	})
+	return next
+}

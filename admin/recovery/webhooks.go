@@ -1,0 +1,86 @@
+package recovery
+
+import (
+	"bytes"
+	"slices"
+
+	"domicile/admin/move"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// restoreWebhooks tells a receiver to read a snapshot if it has missed events: its webhook was deleted, or had another address.
+func (p *planner) restoreWebhooks() {
+	for old := range p.then.region.WebhooksOf(p.now.Record().ID) {
+		if current, exists := p.now.region.Webhook(old.Organization, old.ID); exists {
+			p.restoreWebhook(old, current)
+			continue
+		}
+		put := webhookFields(old)
+		put.Moves, put.From = true, move.Behind
+		s := webhookStep(returns, old, &put)
+		s.Widens = !old.Paused
+		if row, ok := p.unchangedUntilDeleted("webhook", string(old.ID)); !ok || !old.Paused && wasSet(row, "paused") {
+			s = s.onlyIfChosen(mayBeOutdated)
+		}
+		p.take(s)
+	}
+}
+
+func (p *planner) restoreWebhook(old, current *directory.Webhook) {
+	type fields = command.PutWebhook
+	id := string(old.ID) + ":"
+	secret := safeguard[fields]{
+		id: id + "secret", why: "this secret was replaced",
+		weakens: func(now, then *fields) bool { return !bytes.Equal(now.Secret, then.Secret) },
+		copy:    func(to, from *fields) { to.Secret, to.Previous = from.Secret, from.Previous },
+	}
+	wanted, now := webhookFields(old), webhookFields(current)
+	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Resealing changes a secret's bytes, and not the version.
+		secret.copy(&wanted, &now)
+	}
+	guards := []safeguard[fields]{
+		secret,
+		guard(id+"url", "this webhook has another address now", func(w *fields) *string { return &w.URL }, func(now, then string) bool { return now != then }),
+		guard(id+"types", stricter, func(w *fields) *[]string { return &w.Types }, sendsMore),
+		guard(id+"attributes", stricter, func(w *fields) *[]string { return &w.Attributes }, adds),
+		guard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),
+	}
+	latest := func() *directory.Webhook { // A webhook that is deleted meanwhile keeps its version, so the ledger refuses the step.
+		if w, ok := p.now.region.Webhook(old.Organization, old.ID); ok {
+			return w
+		}
+		return current
+	}
+	restoreFields(p, webhookStep(changes, old, nil), wanted, guards, func() fields { return webhookFields(latest()) }, func(next fields) command.Payload {
+		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
+			next.Moves, next.From = true, move.Behind
+		}
+		return &next
+	})
+}
+
+// sendsMore compares lists of event types. An empty list stands for all types except those of logs.
+func sendsMore(current, old []string) bool {
+	now := directory.Webhook{WebhookFields: directory.WebhookFields{Types: current}}
+	return len(old) == 0 && len(current) > 0 || slices.ContainsFunc(old, func(eventType string) bool { return !now.Wants(eventType) })
+}
+
+func (p *planner) removeWebhooks() {
+	for current := range p.now.region.WebhooksOf(p.now.Record().ID) {
+		if _, existed := p.then.region.Webhook(current.Organization, current.ID); !existed {
+			p.take(webhookStep(goes, current, &command.DeleteWebhook{ID: current.ID}))
+		}
+	}
+}
+
+func webhookFields(w *directory.Webhook) command.PutWebhook {
+	return command.PutWebhook{ID: w.ID, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
+}
+
+// webhookStep also shows a change of the address's path. The audit log omits the path, because it may contain a secret.
+func webhookStep(change string, w *directory.Webhook, payload command.Payload) step {
+	return newStep(change, w.ID, w.Name, payload).showing(func(at side) []value {
+		return []value{hidden("url", orZero(at.region.Webhook(w.Organization, w.ID)).URL)}
+	})
+}

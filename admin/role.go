@@ -1,0 +1,88 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+func showRole(r *directory.Role) api.Role {
+	return api.Role{ID: string(r.ID), RoleFields: api.RoleFields(r.RoleFields), Created: r.Created.UTC(), Modified: r.Modified.UTC()}
+}
+
+// createRole adds a role that applications know. Errors: KindInvalid with the field, KindConflict when it is there, KindTooLarge.
+func (s *Service) createRole(ctx context.Context, at api.At, in api.NewRole) (api.Role, error) {
+	return s.putRole(ctx, at, &directory.Role{ID: directory.RoleID(in.ID)}, &in.RoleFields)
+}
+
+// listRoles returns the region's roles, by id.
+func (s *Service) listRoles(ctx context.Context, _ api.At, _ api.None) (api.Roles, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Roles{}, err
+	}
+	return api.Roles{Roles: ledger.Each(slices.Collect(view.Roles()), showRole)}, nil
+}
+
+// getRole finds a role. Errors: KindNotFound.
+func (s *Service) getRole(ctx context.Context, at api.At, _ api.None) (api.Role, error) {
+	role, err := s.role(ctx, at)
+	if err != nil {
+		return api.Role{}, err
+	}
+	return showRole(role), nil
+}
+
+func (s *Service) role(ctx context.Context, at api.At) (*directory.Role, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return nil, err
+	}
+	role, ok := view.Role(directory.RoleID(at.ID))
+	if !ok {
+		return nil, ledger.None("role", at.ID)
+	}
+	return role, nil
+}
+
+// updateRole changes the named fields of a role. Errors: KindInvalid with the field, KindNotFound.
+func (s *Service) updateRole(ctx context.Context, at api.At, in api.Patch[api.RoleFields]) (role api.Role, err error) {
+	err = ledger.UntilFresh(func() error {
+		present, err := s.role(ctx, at)
+		if err != nil {
+			return err
+		}
+		chosen, err := ledger.Onto(in, api.RoleFields(present.RoleFields))
+		if err != nil {
+			return err
+		}
+		role, err = s.putRole(ctx, at, present, &chosen)
+		return err
+	})
+	return role, err
+}
+
+// putRole writes the chosen fields over the version that a role has.
+func (s *Service) putRole(ctx context.Context, at api.At, role *directory.Role, in *api.RoleFields) (api.Role, error) {
+	next := *role
+	next.RoleFields = directory.RoleFields{Name: strings.TrimSpace(in.Name), Description: strings.TrimSpace(in.Description)}
+	if err := cmp.Or(directory.ValidateText("name", next.Name), directory.ValidateText("description", next.Description), next.Validate()); err != nil {
+		return api.Role{}, err
+	}
+	result, err := s.Propose(ctx, at, &command.PutRole{ID: next.ID, ExpectVersion: role.Version, RoleFields: next.RoleFields})
+	next.Created, next.Modified = result.Created, result.Modified
+	return showRole(&next), err
+}
+
+// deleteRole removes a role. Errors: KindNotFound, KindConflict while somebody has it or a group leads to it.
+func (s *Service) deleteRole(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, at, &command.DeleteRole{ID: directory.RoleID(at.ID)})
+	return api.None{}, err
+}

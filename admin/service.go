@@ -1,0 +1,113 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"domicile/admin/access"
+	"domicile/admin/backup"
+	"domicile/admin/brand"
+	"domicile/admin/events"
+	"domicile/admin/importer"
+	"domicile/admin/ledger"
+	"domicile/admin/move"
+	"domicile/admin/recovery"
+	"domicile/admin/residency"
+	"domicile/admin/webhook"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/egress"
+	"domicile/internal/seal"
+)
+
+// Deps is what the console needs. All fields are required but DNS, Logger, Others, Resources and Used.
+type Deps struct {
+	Proposer  command.Proposer
+	Viewer    state.Viewer
+	Operator  Operator
+	Keyring   *seal.Keyring
+	Identity  seal.Identity // region and cluster, to bind what is sealed
+	Region    directory.Region
+	Egress    *egress.Client   // fetches issuers' discovery documents
+	DNS       *egress.Resolver // looks for proofs of domains; nil: the system's servers
+	Others    []api.Bound      // operations that other services run
+	Backups   *backup.Store    // nil: the region keeps none
+	NewID     func() string    // seal.NewID
+	Try       ledger.Try
+	Resources importer.Resources // reads what is imported; nil: nothing is
+	// Refuses reports whether an identity provider refuses the newest client secret of a connection, and all that there are.
+	Refuses  func(context.Context, *directory.Connection) (newest, all bool)
+	Webhooks *http.Client // the way to the addresses that events are sent to; nil: Egress
+	Dev      bool         // they may be http
+	Now      func() time.Time
+	Logger   *slog.Logger
+	// LocksOut reports whether a user can sign in before a change, and cannot after it.
+	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
+	// Used is told when a key was used, and from where; it must not block. nil: lists do not know.
+	Used func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
+}
+
+// Service is the console. It is safe for concurrent use. Its errors are *directory.Error.
+type Service struct {
+	ledger.Ledger
+	Events   *events.Service
+	Webhooks *webhook.Service
+	deps     Deps
+	access   *access.Service
+	recovery *recovery.Service
+	typed    *seal.Box  // seals secrets that forms bring along
+	cookies  *seal.Box  // seals those of browsers that links opened
+	backup   sync.Mutex // held while a backup is made
+
+	operations map[string]api.Bound // by their ids
+}
+
+// New returns a console.
+func New(deps Deps) (*Service, error) {
+	switch {
+	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.Refuses == nil, deps.LocksOut == nil:
+		return nil, errors.New("console: a dependency is missing")
+	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
+		return nil, errors.New("console: the identity names no region and cluster")
+	case deps.Region.ID != deps.Identity.Region:
+		return nil, errors.New("console: region and identity differ")
+	}
+	if deps.DNS == nil {
+		var err error
+		if deps.DNS, err = egress.NewResolver(egress.DNSConfig{}); err != nil {
+			return nil, err
+		}
+	}
+	deps.Viewer = ledger.Viewer{Viewer: deps.Viewer}
+	books := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer, Try: deps.Try}
+	feed := events.New(deps.Viewer)
+	s := &Service{
+		Ledger: books, deps: deps, Events: feed, access: access.New(books, deps.NewID, deps.Now),
+		typed:   deps.Keyring.Box("typed secret", deps.Identity.Region, deps.Identity.Cluster),
+		cookies: deps.Keyring.Box("console cookie", deps.Identity.Region, deps.Identity.Cluster),
+		Webhooks: webhook.New(webhook.Deps{
+			Ledger: books, Events: feed, Keyring: deps.Keyring, Identity: deps.Identity, HTTP: cmp.Or(deps.Webhooks, deps.Egress.HTTP()), Dev: deps.Dev,
+			NewID: deps.NewID, Now: deps.Now,
+		}),
+		operations: make(map[string]api.Bound),
+	}
+	s.recovery = &recovery.Service{
+		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
+		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
+	}
+	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
+	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
+	brands := brand.Service{Ledger: books}
+	for _, operation := range slices.Concat(s.Operations(), s.recovery.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {
+		s.operations[operation.ID] = operation
+	}
+	return s, nil
+}

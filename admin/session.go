@@ -1,0 +1,136 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// endedHere is why sessions end that somebody ends through the console, as the audit log says it.
+const endedHere = "revoked"
+
+// listSessions returns a page of the sessions that have not ended, by user and then oldest first. Of sessions that begin or end
+// between two pages some may be missing. Errors: KindInvalid, KindNotFound.
+func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQuery) (api.PersonSessions, error) {
+	size, after, err := ledger.Bounds(in.Paging)
+	if err != nil {
+		return api.PersonSessions{}, err
+	}
+	var last sessionPosition
+	if after != "" {
+		var ok bool
+		if last, ok = parseSessionPosition(after); !ok {
+			return api.PersonSessions{}, ledger.BadToken()
+		}
+	}
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return api.PersonSessions{}, err
+	}
+	rows, err := sessionsOf(o, directory.ResourceID(in.User))
+	if err != nil {
+		return api.PersonSessions{}, err
+	}
+	now := directory.Time(s.deps.Now().UnixMicro())
+	rest := ledger.Where(rows, func(session *directory.Session) bool {
+		return !session.Expired(now) && (after == "" || last.before(session))
+	})
+	sessions, next := ledger.Take(rest, size, func(session *directory.Session) string { return positionOf(session).String() })
+	return api.PersonSessions{NextPage: next, Sessions: ledger.Each(sessions, func(s *directory.Session) api.PersonSession {
+		return showSession(o, s)
+	})}, nil
+}
+
+func showSession(o *state.Organization, s *directory.Session) api.PersonSession {
+	shown := api.PersonSession{
+		ID: string(s.ID), User: string(s.User), Kind: s.Kind.String(), Connection: string(s.Connection), Email: s.Email, Methods: s.Methods,
+		Agent: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Expires: s.End().UTC(),
+	}
+	if user, ok := o.UserByNumber(s.UserNumber); ok {
+		shown.UserName = user.UserName
+	}
+	return shown
+}
+
+// sessionsOf iterates over the sessions of a user, or of everybody for none.
+func sessionsOf(o *state.Organization, id directory.ResourceID) (iter.Seq[*directory.Session], error) {
+	if id == "" {
+		return o.Sessions(), nil
+	}
+	user, ok := o.User(id)
+	if !ok {
+		return nil, noUser(id)
+	}
+	return o.SessionsOf(user.Number), nil
+}
+
+// sessionPosition is a position in the order of sessions. Where two sessions of one user began at once their ids decide.
+type sessionPosition struct {
+	user  directory.Number
+	began directory.Time
+	id    string
+}
+
+func positionOf(s *directory.Session) sessionPosition {
+	return sessionPosition{s.UserNumber, s.Created, string(s.ID)}
+}
+
+func (p sessionPosition) before(s *directory.Session) bool {
+	q := positionOf(s)
+	if p.user != q.user {
+		return p.user < q.user
+	}
+	return p.began < q.began || p.began == q.began && p.id < q.id
+}
+
+// String writes the position; parseSessionPosition reads nothing else.
+func (p sessionPosition) String() string { return fmt.Sprintf("%d.%d.%s", p.user, p.began, p.id) }
+
+func parseSessionPosition(text string) (sessionPosition, bool) {
+	parts := strings.SplitN(text, ".", 3)
+	if len(parts) != 3 {
+		return sessionPosition{}, false
+	}
+	user, errUser := strconv.ParseUint(parts[0], 10, 32)
+	began, errBegan := strconv.ParseInt(parts[1], 10, 64)
+	p := sessionPosition{directory.Number(user), directory.Time(began), parts[2]}
+	return p, errUser == nil && errBegan == nil && p.String() == text
+}
+
+// endSession ends one session; every node refuses it as soon as it has applied the command. Errors: KindNotFound.
+func (s *Service) endSession(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.None{}, err
+	}
+	id := directory.SessionID(at.ID)
+	if session, ok := view.SessionByID(id); !ok || session.Organization != directory.OrganizationID(at.Organization) {
+		return api.None{}, directory.Errorf(directory.KindNotFound, "", "there is no session %q", id)
+	}
+	_, err = s.Propose(ctx, at, &command.EndSessions{ID: id, Cause: endedHere})
+	return api.None{}, err
+}
+
+// endUserSessions ends all sessions of a user. Errors: KindNotFound.
+func (s *Service) endUserSessions(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.None, error) {
+	id := directory.ResourceID(at.ID)
+	if _, ok := o.User(id); !ok {
+		return api.None{}, noUser(id)
+	}
+	_, err := s.Propose(ctx, at, &command.EndSessions{User: id, Cause: endedHere})
+	return api.None{}, err
+}
+
+// endAllSessions signs everybody of an organization out. Errors: KindNotFound.
+func (s *Service) endAllSessions(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, at, &command.EndSessions{All: true, Cause: endedHere})
+	return api.None{}, err
+}

@@ -1,0 +1,216 @@
+package admin_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"domicile/admin/admintest"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// signIn gives a user a session through the connection, as the subject.
+func (h *harness) signIn(t *testing.T, c *directory.Connection, user, subject string) string {
+	t.Helper()
+	id := seal.NewID()
+	_, cookie := seal.MintToken("dom_us_session_")
+	_, transaction := seal.MintToken("t")
+	h.ledger.Must(c.Organization, &command.OpenSession{
+		ID: directory.SessionID(id), Hash: cookie, User: directory.ResourceID(user), Connection: c.ID, ConnectionVersion: c.Version,
+		Transaction: transaction, TransactionExpiry: directory.Time(h.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
+		Issuer: c.Issuer, Subject: subject, SessionDetails: command.SessionDetails{Agent: "Firefox on Linux", Address: "192.0.2.7"},
+	})
+	return id
+}
+
+// signInLocal gives an address a session without an identity provider.
+func (h *harness) signInLocal(t *testing.T, org, email string) string {
+	t.Helper()
+	id := seal.NewID()
+	_, cookie := seal.MintToken("dom_us_session_")
+	_, challenge := seal.MintToken("c")
+	h.ledger.Must(directory.OrganizationID(org), &command.OpenLocalSession{
+		ID: directory.SessionID(id), Hash: cookie, Email: email, User: directory.ResourceID(seal.NewID()), Challenge: challenge,
+		ChallengeExpiry: directory.Time(h.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
+	})
+	return id
+}
+
+// connected is an organization with a connection and three invited users.
+func (h *harness) connected(t *testing.T, slug string) (c *directory.Connection, users []string) {
+	t.Helper()
+	org := h.organization(t, slug)
+	made := run(t, h, api.Do.CreateConnection, at(org), fields(admintest.NewIssuer(t)))
+	for _, name := range []string{"ann", "bob", "cyd"} {
+		users = append(users, run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: name + "@" + slug + ".example"}).ID)
+	}
+	return h.connection(t, org, made.ID), users
+}
+
+func (h *harness) sessions(t *testing.T, org, user string, size int) (all []api.PersonSession) {
+	t.Helper()
+	turn(size, func(p api.Paging) api.NextPage {
+		page := run(t, h, api.Do.ListSessions, at(org), api.SessionQuery{User: user, Paging: p})
+		all = append(all, page.Sessions...)
+		return page.NextPage
+	})
+	return all
+}
+
+func TestSessions(t *testing.T) {
+	h := newHarness(t)
+	connection, users := h.connected(t, "acme")
+	elsewhere, others := h.connected(t, "other")
+	org, other := string(connection.Organization), string(elsewhere.Organization)
+	var ids []string
+	for _, user := range users {
+		for range 3 {
+			ids = append(ids, h.signIn(t, connection, user, "subject of "+user))
+		}
+	}
+	foreign := h.signIn(t, elsewhere, others[0], "x")
+
+	for _, size := range []int{0, 1, 2, 4} {
+		all := h.sessions(t, org, "", size)
+		seen := make(map[string]bool)
+		for _, session := range all {
+			seen[session.ID] = true
+		}
+		if len(all) != len(ids) || len(seen) != len(ids) || all[0].UserName != "ann@acme.example" || all[0].Agent != "Firefox on Linux" {
+			t.Fatalf("pages of %d give %d sessions, %d different: %+v", size, len(all), len(seen), all[0])
+		}
+	}
+	if got := h.sessions(t, org, users[1], 0); len(got) != 3 || got[0].User != users[1] {
+		t.Fatalf("of one user: %+v", got)
+	}
+
+	refused(t, h, api.Do.EndSession, at(org, foreign), directory.KindNotFound, "")
+	refused(t, h, api.Do.EndSession, at(org, "nothing"), directory.KindNotFound, "")
+	refused(t, h, api.Do.EndUserSessions, at(org, others[0]), directory.KindNotFound, "")
+	refused(t, h, api.Do.EndAllSessions, at("nobody"), directory.KindNotFound, "")
+	run(t, h, api.Do.EndSession, at(org, ids[0]))
+	refused(t, h, api.Do.EndSession, at(org, ids[0]), directory.KindNotFound, "")
+	run(t, h, api.Do.EndUserSessions, at(org, users[1]))
+	if got := h.sessions(t, org, "", 0); len(got) != 5 {
+		t.Fatalf("%d sessions are left", len(got))
+	}
+	run(t, h, api.Do.EndAllSessions, at(org))
+	if got := h.sessions(t, org, "", 0); len(got) != 0 || len(h.sessions(t, other, "", 0)) != 1 {
+		t.Fatalf("%d sessions are left, or another organization's ended", len(got))
+	}
+	h.ledger.Advance(2 * time.Hour)
+	if got := h.sessions(t, other, "", 0); len(got) != 0 {
+		t.Fatal("an expired session is listed")
+	}
+	for _, token := range []string{"AAAA", "MS4y", "eA", "MS4yLg==", "eC4yLmE"} {
+		refused(t, h, api.Do.ListSessions, at(org), directory.KindInvalid, "page_token", api.SessionQuery{Paging: api.Paging{PageToken: token}})
+	}
+	refused(t, h, api.Do.ListSessions, at(org), directory.KindNotFound, "", api.SessionQuery{User: others[0]})
+}
+
+func TestLinks(t *testing.T) {
+	h := newHarness(t)
+	connection, users := h.connected(t, "acme")
+	elsewhere, others := h.connected(t, "other")
+	org, other := string(connection.Organization), string(elsewhere.Organization)
+	for _, user := range users {
+		h.signIn(t, connection, user, "subject/"+user+"\u00e4")
+	}
+	h.signIn(t, elsewhere, others[0], "x")
+
+	var all []api.Link
+	turn(2, func(p api.Paging) api.NextPage {
+		page := run(t, h, api.Do.ListLinks, at(org), p)
+		all = append(all, page.Links...)
+		return page.NextPage
+	})
+	if len(all) != 3 {
+		t.Fatalf("links %+v", all)
+	}
+	hers := run(t, h, api.Do.ListUserLinks, at(org, users[0])).Links
+	if len(hers) != 1 || hers[0].UserName != "ann@acme.example" || hers[0].Issuer != connection.Issuer {
+		t.Fatalf("hers %+v", hers)
+	}
+	refused(t, h, api.Do.DeleteLink, at(org, users[1], hers[0].ID), directory.KindNotFound, "")
+	refused(t, h, api.Do.DeleteLink, at(other, users[0], hers[0].ID), directory.KindNotFound, "")
+	run(t, h, api.Do.DeleteLink, at(org, users[0], hers[0].ID))
+	refused(t, h, api.Do.DeleteLink, at(org, users[0], hers[0].ID), directory.KindNotFound, "")
+	if left := run(t, h, api.Do.ListUserLinks, at(org, users[0])).Links; len(left) != 0 {
+		t.Fatalf("left %+v", left)
+	}
+	if got := h.sessions(t, org, users[0], 0); len(got) != 0 {
+		t.Fatal("sessions outlive the link")
+	}
+	for range 2 { // the second time there is nothing left to untie
+		run(t, h, api.Do.DeleteLinks, at(org, users[1]))
+	}
+	if left := run(t, h, api.Do.ListUserLinks, at(org, users[1])).Links; len(left) != 0 {
+		t.Fatalf("left %+v", left)
+	}
+	refused(t, h, api.Do.DeleteLinks, at(org, "nobody"), directory.KindNotFound, "")
+	refused(t, h, api.Do.ListLinks, at(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "AAAA"})
+}
+
+func TestAudit(t *testing.T) {
+	h := newHarness(t)
+	connection, users := h.connected(t, "acme")
+	org := string(connection.Organization)
+	run(t, h, api.Do.EndUserSessions, asOwner(org, users[0]))
+	h.claimDomain(t, org, "acme.example")
+	var rows []api.AuditRow
+	turn(1, func(p api.Paging) api.NextPage {
+		page := run(t, h, api.Do.ListAudit, at(org), api.AuditQuery{Paging: p})
+		rows = append(rows, page.Rows...)
+		return page.NextPage
+	})
+	if len(rows) < 3 || rows[0].Event != "domain.claimed" || rows[0].Actor != owner || rows[0].Subject != "acme.example" {
+		t.Fatalf("rows %+v", rows)
+	}
+	if len(rows) != len(slices.Collect(h.stored(org).Audit())) || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
+		t.Fatal("not all, or not newest first")
+	}
+	for _, row := range rows {
+		if strings.Contains(row.Detail, "hush") {
+			t.Fatal("the audit log has a secret")
+		}
+	}
+	refused(t, h, api.Do.ListAudit, at(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
+}
+
+// Who stood for the organization and does not any more is signed out.
+func TestUpdateOrganization_signsFormerOut(t *testing.T) {
+	h := newHarness(t)
+	made := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
+		BreakGlass: []string{"A@acme.example", "b@it.acme.example"}, SignIn: api.SignInPolicy{SessionLifetime: 3600, RequireSSO: true},
+	}})
+	if made.SignIn.SessionLifetime != 3600 || !made.SignIn.RequireSSO || made.BreakGlass[0] != "a@acme.example" {
+		t.Fatalf("made %+v", made)
+	}
+	org := made.ID
+	root, a, b := h.signInLocal(t, org, "root@acme.example"), h.signInLocal(t, org, "a@acme.example"), h.signInLocal(t, org, "b@it.acme.example")
+	for _, step := range []struct {
+		change string
+		left   []string
+	}{
+		{`{"name": "Acme 2"}`, []string{root, a, b}},
+		{`{"break_glass": ["b@it.acme.example"]}`, []string{root, b}},
+		{`{"root": {"email": "new@acme.example"}}`, []string{b}},
+	} {
+		run(t, h, api.Do.UpdateOrganization, at(org), change(step.change))
+		var left []string
+		for _, session := range h.sessions(t, org, "", 0) {
+			left = append(left, session.ID)
+		}
+		if slices.Sort(left); !slices.Equal(left, slices.Sorted(slices.Values(step.left))) {
+			t.Fatalf("after %s there are %v", step.change, left)
+		}
+	}
+	if err := h.ledger.FSM.View().Check(); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,107 @@
+package admin
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"domicile/admin/ledger"
+	"domicile/internal/api"
+)
+
+// sheet is a log as a file for spreadsheets, of any length.
+type sheet struct {
+	columns []api.Field
+	rows    iter.Seq[reflect.Value]
+}
+
+// sheetOf makes a file with a column for each field of T that says something by itself.
+func sheetOf[T any](name string, rows iter.Seq[T]) api.Download {
+	var s sheet
+	for _, field := range api.FieldsOf(reflect.TypeFor[T](), nil) {
+		if field.Tag.Get("sheet") != "-" {
+			s.columns = append(s.columns, field)
+		}
+	}
+	s.rows = ledger.Show(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
+	return api.Download{Name: name, Write: s.writeCSV}
+}
+
+// writeCSV writes the sheet row by row as RFC 4180 wants it, in UTF-8 with a mark by which spreadsheets know that. It
+// stops when ctx ends.
+func (s sheet) writeCSV(ctx context.Context, to io.WriteCloser) error {
+	w := bufio.NewWriterSize(to, 32<<10)
+	cells := make([]string, len(s.columns))
+	for i, column := range s.columns {
+		cells[i] = column.Path
+	}
+	_, err := w.WriteString("\ufeff" + line(cells))
+	for row := range s.rows {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			break
+		}
+		for i, column := range s.columns {
+			cells[i] = cellOf(row.FieldByIndex(column.Index).Interface())
+		}
+		_, err = w.WriteString(line(cells))
+	}
+	return errors.Join(err, w.Flush())
+}
+
+// line joins cells; those that would end too early are quoted.
+func line(cells []string) string {
+	quoted := make([]string, len(cells))
+	for i, cell := range cells {
+		if quoted[i] = cell; strings.ContainsAny(cell, "\",\r\n") || strings.TrimSpace(cell) != cell {
+			quoted[i] = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
+		}
+	}
+	return strings.Join(quoted, ",") + "\r\n"
+}
+
+func cellOf(v any) string {
+	switch v := v.(type) {
+	case string:
+		return asText(v)
+	case []string:
+		return asText(strings.Join(v, ", "))
+	case time.Time:
+		return v.UTC().Format(time.RFC3339)
+	case []api.AuditChange:
+		return asText(strings.Join(ledger.Each(v, api.AuditChange.String), "; "))
+	default: // a number, or a truth
+		return fmt.Sprint(v)
+	}
+}
+
+// asText keeps a spreadsheet from reading a text as a formula, or as a number that it would show otherwise. Such a text has a ' in front, and
+// so has one that begins with ': removing the first ' always gives the original text.
+func asText(text string) string {
+	if text != "" && (strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
+		strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || looksLikeAnotherNumber(text)) {
+		return "'" + text
+	}
+	return text
+}
+
+// looksLikeAnotherNumber reports whether a text is a number that is written in another way: 007, 12E45678, 1.50, or too long a one.
+func looksLikeAnotherNumber(text string) bool {
+	if c := text[0]; (c < '0' || c > '9') && c != '.' || len(text) > 400 {
+		return false
+	}
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil && !errors.Is(err, strconv.ErrRange) {
+		return false
+	}
+	const digits = 15 // that a spreadsheet keeps
+	return math.IsInf(n, 0) || len(text) > digits || strconv.FormatFloat(n, 'f', -1, 64) != text
+}

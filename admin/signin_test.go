@@ -1,0 +1,90 @@
+package admin_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// signIns returns the rows of all pages, two at a time, as texts.
+func (h *harness) signIns(t *testing.T, org string, q api.SignInQuery) (rows []string) {
+	t.Helper()
+	turn(2, func(p api.Paging) api.NextPage {
+		q.Paging = p
+		page := run(t, h, api.Do.ListSignIns, at(org), q)
+		for _, row := range page.Rows {
+			rows = append(rows, fmt.Sprint(row.Outcome, " ", row.UserName, row.Email, " ", row.Reason, row.Reference))
+		}
+		return page.NextPage
+	})
+	return rows
+}
+
+func TestSignIns(t *testing.T) {
+	h := newHarness(t)
+	connection, users := h.connected(t, "acme")
+	elsewhere, others := h.connected(t, "other")
+	org := string(connection.Organization)
+	h.signIn(t, elsewhere, others[0], "x")
+	h.signIn(t, connection, users[0], "ann")
+	refusal := directory.SignIn{At: directory.Time(h.ledger.Now().UnixMicro()), Way: directory.WayProvider, Connection: connection.ID}
+	first, second, third := refusal, refusal, refusal
+	first.Reason, first.Reference = "not_provisioned", "4F2A9C01"
+	second.Reason, second.Reference, second.User = "inactive", "0000FFFF", directory.ResourceID(users[1])
+	h.ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{first, second}})
+	h.signIn(t, connection, users[1], "bob")
+	third.Reason = "token_time"
+	h.ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{third}})
+
+	const ann, bob = "signed_in ann@acme.example ", "signed_in bob@acme.example "
+	const unknown, inactive, late = "refused  not_provisioned4F2A9C01", "refused bob@acme.example inactive0000FFFF", "refused  token_time"
+	for name, c := range map[string]struct {
+		query api.SignInQuery
+		want  []string
+	}{
+		"all":                  {api.SignInQuery{}, []string{late, bob, inactive, unknown, ann}},
+		"signed in":            {api.SignInQuery{Outcome: "signed_in"}, []string{bob, ann}},
+		"refused":              {api.SignInQuery{Outcome: "refused"}, []string{late, inactive, unknown}},
+		"by id":                {api.SignInQuery{User: users[1]}, []string{bob, inactive}},
+		"by name":              {api.SignInQuery{User: "BOB@acme.example"}, []string{bob, inactive}},
+		"by both":              {api.SignInQuery{User: users[1], Outcome: "refused"}, []string{inactive}},
+		"by reference":         {api.SignInQuery{Reference: " 4f2a9c01"}, []string{unknown}},
+		"by another reference": {api.SignInQuery{Reference: "4F2A"}, nil},
+		"of another":           {api.SignInQuery{User: others[0]}, nil},
+		"by nobody's name":     {api.SignInQuery{User: "nobody"}, nil},
+	} {
+		if got := h.signIns(t, org, c.query); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+	if got := h.signIns(t, string(elsewhere.Organization), api.SignInQuery{}); !slices.Equal(got, []string{"signed_in ann@other.example "}) {
+		t.Errorf("the other organization has %q", got)
+	}
+	run(t, h, api.Do.DeleteUser, at(org, users[1]))
+	if got := h.signIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF"}) {
+		t.Errorf("of a deleted user %q", got)
+	}
+	for _, token := range []string{"AAAA", "%", "MS4xLjE"} {
+		refused(t, h, api.Do.ListSignIns, at(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})
+	}
+	refused(t, h, api.Do.ListSignIns, at(org), directory.KindInvalid, "page_size", api.SignInQuery{Paging: api.Paging{PageSize: 201}})
+	refused(t, h, api.Do.ListSignIns, at("nowhere"), directory.KindNotFound, "")
+}
+
+// Somebody who breaks glass is found by the address.
+func TestSignIns_byAddress(t *testing.T) {
+	h := newHarness(t)
+	org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, BreakGlass: []string{"glass@acme.example"},
+	}}).ID
+	h.signInLocal(t, org, "root@acme.example")
+	h.signInLocal(t, org, "glass@acme.example")
+	want := []string{"signed_in root@acme.exampleglass@acme.example "}
+	if got := h.signIns(t, org, api.SignInQuery{User: "Glass@acme.example"}); !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}

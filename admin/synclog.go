@@ -1,0 +1,137 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// The outcomes of a SCIM request.
+const (
+	outcomeOK     = "ok"     // it changed something
+	outcomeNoop   = "noop"   // all was so already
+	outcomeFailed = "failed" // it was refused, or failed
+)
+
+func outcomeOf(row *directory.SyncRow) string {
+	switch {
+	case row.Failed():
+		return outcomeFailed
+	case row.Changed:
+		return outcomeOK
+	}
+	return outcomeNoop
+}
+
+// listSyncLog returns a page of an organization's sync log, newest first. Rows that age out between two pages are missing. Errors:
+// KindInvalid, KindNotFound.
+func (s *Service) listSyncLog(ctx context.Context, at api.At, in api.SyncQuery) (api.SyncLog, error) {
+	size, older, err := ledger.NewestFirst(in.Paging)
+	if err != nil {
+		return api.SyncLog{}, err
+	}
+	o, all, err := s.syncRows(ctx, at, &in)
+	if err != nil {
+		return api.SyncLog{}, err
+	}
+	rest := ledger.Where(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
+	rows, next := ledger.Take(rest, size, func(row *directory.SyncRow) string { return directory.Pair(row.Seq, row.Ordinal) })
+	counts := o.SyncCounts()
+	return api.SyncLog{
+		NextPage: next, Rows: ledger.Each(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) }),
+		Counts: api.SyncCounts{
+			Rows: counts.Rows, Failures: counts.Failures,
+			LastFailure: counts.LastFailure.UTCOrNil(), NotifiedAt: counts.NotifiedAt.UTCOrNil(), Missing: counts.Dropped.UTCOrNil(),
+		},
+	}, nil
+}
+
+// saveSyncLog returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
+func (s *Service) saveSyncLog(ctx context.Context, at api.At, in api.SyncQuery) (api.Download, error) {
+	o, rows, err := s.syncRows(ctx, at, &in)
+	return sheetOf("sync-log.csv", ledger.Show(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) })), err
+}
+
+// syncRows returns the rows that a query is about, newest first.
+func (s *Service) syncRows(ctx context.Context, at api.At, q *api.SyncQuery) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
+	then, err := within(q.Period)
+	if err != nil {
+		return nil, nil, err
+	}
+	o, err := s.Organization(ctx, at)
+	if err != nil {
+		return nil, nil, err
+	}
+	wants := syncRowsWanted(q, o)
+	return o, ledger.Where(o.SyncLog(), func(row *directory.SyncRow) bool { return then(row.At) && wants(row) }), nil
+}
+
+// showSyncRow returns a row without its document. Where the identity provider's connection acted, a token or client, it says so in
+// the organization's own words. A request that named somebody by id only has the name of today.
+func showSyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
+	shown := api.SyncRow{
+		ID: directory.Pair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Principal: row.Actor, Method: row.Method.String(),
+		Resource: row.Resource, ResourceID: string(row.ID), Name: row.Name, Outcome: outcomeOf(row), Status: row.Status,
+		ScimType: row.ScimType, Detail: row.Detail, RequestID: row.Request, Client: row.Client, Operations: row.Operations,
+		Changes: row.Changes, Quirks: row.Quirks, LeftOut: row.LeftOut,
+	}
+	if directory.ByProvider(row.Actor) {
+		shown.Principal = o.Record().PrincipalName()
+	}
+	if user, ok := o.User(row.ID); ok && shown.Name == "" {
+		shown.Name = user.UserName
+	} else if group, ok := o.Group(row.ID); ok && shown.Name == "" {
+		shown.Name = group.DisplayName
+	}
+	return shown
+}
+
+// syncRowsWanted reports which rows a query is about.
+func syncRowsWanted(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
+	var about []func(*directory.SyncRow) bool
+	if q.User != "" {
+		users := ledger.Where(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
+		is := rowsAbout(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) { return row.ID, []string{row.Name} })
+		about = append(about, func(row *directory.SyncRow) bool { return row.Resource == "User" && is(row) })
+	}
+	if q.Group != "" {
+		about = append(about, syncRowsOfGroup(o, q.Group))
+	}
+	return func(row *directory.SyncRow) bool {
+		return (q.Outcome == "" || outcomeOf(row) == q.Outcome) &&
+			(len(about) == 0 || slices.ContainsFunc(about, func(is func(*directory.SyncRow) bool) bool { return is(row) }))
+	}
+}
+
+// syncRowsOfGroup reports which rows are about a group: by its id or name, or where none has that, by part of a name.
+func syncRowsOfGroup(o *state.Organization, asked string) func(*directory.SyncRow) bool {
+	key := directory.Fold(strings.TrimSpace(asked))
+	return ledger.Exactly(o.SyncLog(), func(row *directory.SyncRow) bool {
+		return row.Resource == "Group" && (string(row.ID) == asked || directory.Fold(row.Name) == key)
+	}, func(row *directory.SyncRow) bool {
+		group, isGroup := o.Group(row.ID)
+		return row.Resource == "Group" && (strings.Contains(directory.Fold(row.Name), key) || isGroup && strings.Contains(group.DisplayNameKey, key))
+	})
+}
+
+// getSyncRow finds a row of the sync log, with its document. Errors: KindNotFound.
+func (s *Service) getSyncRow(_ context.Context, at api.At, o *state.Organization, _ api.None) (api.SyncRow, error) {
+	if seq, ordinal, ok := directory.ParsePair(at.ID); ok {
+		if row, ok := o.SyncRow(seq, ordinal); ok {
+			shown := showSyncRow(row, o)
+			if document := json.RawMessage(row.Document); json.Valid(document) {
+				shown.Document = document
+			}
+			return shown, nil
+		}
+	}
+	return api.SyncRow{}, directory.Errorf(directory.KindNotFound, "",
+		"the sync log has no row %q; old rows go after 30 days, or sooner where there are too many of a day", at.ID)
+}

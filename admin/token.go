@@ -1,0 +1,80 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"domicile/admin/ledger"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// hintLength is how many last characters of a token its owner may see again.
+const hintLength = 4
+
+var tokenKinds = [...]string{directory.TokenBearer: "bearer", directory.TokenAccess: "access", directory.TokenRefresh: "refresh"}
+
+// showToken returns everything but the token itself.
+func showToken(t *directory.Token) api.ScimToken {
+	return api.ScimToken{
+		ID: string(t.ID), Kind: tokenKinds[t.Kind], Client: string(t.Client), Name: t.Name, Hint: t.Hint, Created: t.Created.UTC(),
+		Expires: t.Expires.UTCOrNil(), LastUsed: t.LastUsed.UTCOrNil(), LastIP: t.LastIP,
+	}
+}
+
+// createToken makes a SCIM bearer token: it is given here and never again. Errors: KindInvalid with the field, KindNotFound,
+// KindForbidden when the plan does not include SCIM, KindTooLarge when the organization has too many tokens.
+func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToken) (api.CreatedScimToken, error) {
+	token := &directory.Token{ID: directory.TokenID(s.deps.NewID()), Organization: directory.OrganizationID(at.Organization), Name: strings.TrimSpace(in.Name)}
+	if err := directory.ValidateTokenName(token.Name); err != nil {
+		return api.CreatedScimToken{}, err
+	}
+	if err := directory.ValidateText("name", token.Name); err != nil {
+		return api.CreatedScimToken{}, err
+	}
+	if in.Expires != nil {
+		if !in.Expires.After(s.deps.Now()) {
+			return api.CreatedScimToken{}, directory.Errorf(directory.KindInvalid, "expires_at", "expires_at must be in the future")
+		}
+		token.Expires = directory.Time(in.Expires.UnixMicro())
+	}
+	o, err := s.provisioned(ctx, at)
+	if err != nil {
+		return api.CreatedScimToken{}, err
+	}
+	var voided []string // what stops working when this one is made
+	if o.Record().SingleToken {
+		for old := range o.TokensOf(directory.TokenBearer, "") {
+			voided = append(voided, string(old.ID))
+		}
+	}
+	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_")
+	text := secret.Reveal()
+	token.Hint = text[len(text)-hintLength:]
+	result, err := s.Propose(ctx, at, &command.CreateToken{Tokens: []command.NewToken{{
+		ID: token.ID, Hash: hash, Name: token.Name, Hint: token.Hint, Expires: token.Expires,
+	}}})
+	if err != nil {
+		return api.CreatedScimToken{}, err
+	}
+	token.Created = result.Created
+	return api.CreatedScimToken{
+		ScimToken: showToken(token), Token: api.Secret(text), SCIMBase: s.scimBase(o.Record()), Voided: voided,
+	}, nil
+}
+
+// listTokens returns an organization's bearer tokens, oldest first; those of OAuth clients are with their clients. Errors:
+// KindNotFound.
+func (s *Service) listTokens(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimTokens, error) {
+	return api.ScimTokens{Tokens: ledger.Each(slices.Collect(o.TokensOf(directory.TokenBearer, "")), showToken)}, nil
+}
+
+// revokeToken removes a token of any kind; every node refuses it as soon as it has applied the command. Errors: KindNotFound.
+func (s *Service) revokeToken(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, at, &command.RevokeToken{ID: directory.TokenID(at.ID)})
+	return api.None{}, err
+}
