@@ -28,12 +28,12 @@ const everything = "..."
 
 // serviceImports is what every service may use besides its own sub-packages: the vocabulary, the views and the tools, but no
 // other service, no cluster, and not the root of fsm.
-var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "internal/..."}
+var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "internal/...", "authserver", "mail", "text"}
 
 // importTable is what the files of a package, tests apart, may import of this module. A package without a row takes the row of
 // the package above it.
 var importTable = map[string][]string{
-	"internal":     {"internal/...", "fsm/directory"},
+	"internal":     {"internal/..."}, // fsm imports internal, never the reverse
 	"internal/api": {},
 	"internal/idp": {},
 	"internal/ui":  {},
@@ -47,6 +47,10 @@ var importTable = map[string][]string{
 	"fsm/command":   {"fsm/directory", "fsm/record", "fsm/wire", "internal/seal"},
 	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/remember", "fsm/tree", "fsm/wire"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
+
+	"authserver": {"fsm/directory", "internal/..."},
+	"mail":       {"fsm/directory", "internal/..."},
+	"text":       {"fsm/directory"},
 
 	"cluster":           {"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state", "fsm/wire", "fsm/directory", "internal/..."},
 	"cluster/peer":      {"fsm/command", "fsm/wire", "internal/seal"},
@@ -62,7 +66,9 @@ var importTable = map[string][]string{
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
 	"admin":         append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...), // the shape of what it hands over to the IdP
 
-	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/..."},
+	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // the command line uses it too
+
+	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/...", "authserver", "mail", "text"},
 	"httpapi/limit": {},
 
 	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client: it knows a region by its API only
@@ -94,7 +100,7 @@ var libraries = []struct {
 	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror knows a database; nodes never write to one"},
 	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "one package handles passkeys"},
 	{"github.com/coreos/go-oidc", []string{"oidc", "oidc/provider"}, "one package checks ID tokens"},
-	{"golang.org/x/oauth2", []string{"oidc", "internal/mail"}, "one package speaks to providers, one gets tokens for the mail server"},
+	{"golang.org/x/oauth2", []string{"oidc", "mail"}, "one package speaks to providers, one gets tokens for the mail server"},
 	{"github.com/go-jose/go-jose", []string{"oidc", "oidc/provider", "oidc/apps"}, "one package handles signatures of others, one makes ours"},
 	{"crypto/aes", []string{"internal/seal"}, "secrets are sealed in one package"},
 	{"crypto/cipher", []string{"internal/seal"}, "secrets are sealed in one package"},
@@ -104,7 +110,7 @@ var libraries = []struct {
 	{"go.opentelemetry.io/otel/exporters", []string{"internal/telemetry"}, "the OTel API is for all, its SDK for telemetry"},
 	{"github.com/spf13/cobra", []string{"cmd", "cmd/..."}, "command lines are wiring"},
 	{"gopkg.in/yaml.v3", []string{"cmd/...", "cmd/domicile/node/config"}, "configuration files are wiring"},
-	{"github.com/emersion/go-smtp", []string{developmentMode, "internal/mail"}, "one package sends mails"},
+	{"github.com/emersion/go-smtp", []string{developmentMode, "mail"}, "one package sends mails"},
 	{"github.com/tidwall/btree", []string{"fsm/tree"}, "the shape of the memory is the secret of one package"},
 	{"github.com/chromedp/chromedp", nil, "browsers are for black-box tests"},
 }

@@ -15,7 +15,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 const (

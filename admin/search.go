@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // person finds the rows of a log that are about one person: by an id, a user name or an address, or by part of a name or

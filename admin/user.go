@@ -13,7 +13,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // sources names who owns a user.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/internal/authserver"
+	"domicile/authserver"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"

@@ -15,7 +15,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"domicile/internal/authserver"
+	"domicile/authserver"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
 )

@@ -13,7 +13,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/mail"
+	"domicile/mail"
 	"domicile/oidc/local/localtest"
 	"domicile/oidc/oidctest"
 )

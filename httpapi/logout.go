@@ -9,9 +9,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
-	"domicile/internal/authserver"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
 	"domicile/oidc"

@@ -10,9 +10,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
-	"domicile/internal/authserver"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
 	"domicile/scim/oauth"

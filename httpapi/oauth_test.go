@@ -13,10 +13,10 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 	"domicile/scim/oauth"
 )

@@ -9,7 +9,7 @@ import (
 	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
-	"domicile/internal/text/texttest"
+	"domicile/text/texttest"
 )
 
 // given is a text that some operation takes.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // typedAddress returns the e-mail address that somebody meant. What is no address comes back as it was typed, without the spaces around it.

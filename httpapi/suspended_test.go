@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/authserver"
 	"domicile/oidc/apps"
 )
 

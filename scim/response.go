@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync"
 
-	"domicile/internal/text"
 	"domicile/scim/schema"
+	"domicile/text"
 )
 
 // Response is an answer, ready to be written.

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // Explain says why somebody has one role or team, or why not. Errors: KindNotFound; KindInvalid for a name that several teams have.

@@ -8,7 +8,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // filter reads the names of groups that make teams, and folds them. Commas are between names, unless the whole text is a name: the filter has it

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // Latest selects the newest backup in Store.Select.

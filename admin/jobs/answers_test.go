@@ -9,7 +9,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // That a webhook is stopped its owner hears by mail: the organization's, or of the region's own those who look after it.

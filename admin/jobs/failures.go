@@ -13,7 +13,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // Timing of the mails to owners about failed requests of their identity provider.

@@ -9,7 +9,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // maxToldRows bounds the failures that a mail shows; it counts them all.

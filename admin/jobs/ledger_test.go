@@ -16,9 +16,9 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
-	"domicile/internal/mail/mailtest"
 	"domicile/internal/ui"
+	"domicile/mail"
+	"domicile/mail/mailtest"
 )
 
 // world is a ledger whose clock stands still until it is told to go, and a mail sink.

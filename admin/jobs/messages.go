@@ -11,8 +11,8 @@ import (
 	"domicile/admin/access"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
 	"domicile/internal/ui"
+	"domicile/mail"
 )
 
 // kindNames are the kinds of messages as metrics and logs call them.

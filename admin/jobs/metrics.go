@@ -9,7 +9,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // Metrics counts what the jobs do. Labels are words of this package, never data.

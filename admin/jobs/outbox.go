@@ -12,8 +12,8 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
 	"domicile/internal/seal"
+	"domicile/mail"
 )
 
 // How messages are delivered.

@@ -12,9 +12,9 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
+	"domicile/mail"
 )
 
 // Deps is what the jobs need. All fields are required, unless their comment describes the zero value.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // WriteJSON answers with one JSON value. A client that has hung up is no error.

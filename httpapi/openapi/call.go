@@ -14,7 +14,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // Ask reads what a request sends and has it done.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // BodyOf returns the schema of a request that is read into a T: what package api says in its tags.

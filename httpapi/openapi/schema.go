@@ -14,7 +14,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // Schema is as much of JSON Schema 2020-12 as the API needs: to be written into the OpenAPI document, and to check bodies.

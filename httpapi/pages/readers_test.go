@@ -30,7 +30,7 @@ func TestReaders_areTranslated(t *testing.T) {
 			}
 		}
 		return true
-	}, "../../internal/text/*.go")
+	}, "../../text/*.go")
 	if found < 12 {
 		t.Errorf("%d texts found", found)
 	}

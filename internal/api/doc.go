@@ -3,7 +3,7 @@
 //
 //	json   its name; omitempty: an answer may lack it
 //	is     rules: required, length (of a text), items (of a list), min, max, enum, format, default, seconds, readonly, writeonly; text: the kind
-//	       of a text in a request, by which package internal/text reads it.
+//	       of a text in a request, by which package text reads it.
 //	       On the blank field of a type: partial, any member may be left out; open, there may be others
 //	doc    what it means, for the OpenAPI document; on the blank field, what the type is
 //	label  what people call it in tables; its name where there is none; "-" is not in them. words: what they call false and true;

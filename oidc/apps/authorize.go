@@ -5,9 +5,9 @@ import (
 	"crypto/sha256"
 	"net/url"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 )
 
 // Next is where a browser with an authorization request goes.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/authserver"
 	"domicile/oidc/apps"
 )
 

@@ -1,9 +1,9 @@
 package apps
 
 import (
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 )
 

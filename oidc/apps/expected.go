@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // expected is whom an application expects, as part of its request.

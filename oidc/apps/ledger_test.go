@@ -12,11 +12,11 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 	"domicile/oidc/apps"
 )

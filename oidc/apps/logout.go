@@ -4,10 +4,10 @@ import (
 	"context"
 	"net/url"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 )
 
 // Goodbye is what a logout request of an application comes to.

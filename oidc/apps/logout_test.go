@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 	"domicile/oidc/apps"
 )

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"unicode/utf8"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 )
 
 // PathReferenceID is where an application says which id somebody has in its own database.

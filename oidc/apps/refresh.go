@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 )
 
 const (

@@ -8,10 +8,10 @@ import (
 	"encoding/base64"
 	"slices"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 )
 

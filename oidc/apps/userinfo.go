@@ -3,9 +3,9 @@ package apps
 import (
 	"context"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 )
 
 // Userinfo returns the claims that an access token allows, as of now (OpenID Connect Core §5.3). Errors: *authserver.Error with

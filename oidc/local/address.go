@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // The root user's address changes in two steps: the root user, who has just signed in, enters another address, and then the code that

@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/mail"
 	"domicile/internal/seal"
+	"domicile/mail"
 	"domicile/oidc/local/localtest"
 )
 

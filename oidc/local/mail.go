@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
+	"domicile/mail"
 )
 
 // codeLetter is the mail with the code of a challenge.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // maxLetters is the largest number of e-mails that wait for the mail server or are being sent, on one node. Above it, sign-ins

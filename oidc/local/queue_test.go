@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
-	"domicile/internal/mail/mailtest"
+	"domicile/mail"
+	"domicile/mail/mailtest"
 )
 
 // mailServer lets codes go by a real mail server.

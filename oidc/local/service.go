@@ -16,9 +16,9 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/mail"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
+	"domicile/mail"
 )
 
 // Deps is what a Service needs. Proposer, Viewer, Keyring, Identity, Region and SessionPrefix are required.

@@ -6,9 +6,9 @@ import (
 	"encoding/base64"
 	"net/url"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 )
 
 const (

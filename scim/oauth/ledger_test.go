@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 	"domicile/scim/oauth"
 )

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 	"domicile/scim/oauth"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 )
 

@@ -7,10 +7,10 @@ import (
 	"encoding/base64"
 	"errors"
 
+	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/authserver"
 	"domicile/internal/seal"
 )
 

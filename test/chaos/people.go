@@ -18,7 +18,7 @@ import (
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/fsm/directory"
-	"domicile/internal/mail/mailtest"
+	"domicile/mail/mailtest"
 	"domicile/oidc/local/localtest"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"

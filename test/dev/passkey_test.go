@@ -17,7 +17,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"domicile/cmd/domicile/dev"
-	"domicile/internal/mail/mailtest"
+	"domicile/mail/mailtest"
 	"domicile/test/region"
 )
 

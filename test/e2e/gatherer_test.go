@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/internal/mail/mailtest"
+	"domicile/mail/mailtest"
 	"domicile/oidc/local/localtest"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"

@@ -13,7 +13,7 @@ import (
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/api"
-	"domicile/internal/mail/mailtest"
+	"domicile/mail/mailtest"
 	"domicile/test/port"
 	"domicile/test/region"
 )

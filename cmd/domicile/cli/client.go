@@ -26,7 +26,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/pause"
 	"domicile/internal/seal"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // target says which region's administration API a command talks to, and how its answer is printed.

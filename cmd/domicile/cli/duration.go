@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // duration is the value of a flag that takes a span of time, such as 365d or 1w12h.

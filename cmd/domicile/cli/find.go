@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // called has the names of path parameters in usage texts.

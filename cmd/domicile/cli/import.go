@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"domicile/internal/importfile"
+	"domicile/admin/importer/importfile"
 	"domicile/internal/seal"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // importFlags are those of domicile import.

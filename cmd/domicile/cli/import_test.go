@@ -16,12 +16,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/admin/importer/importfile"
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/importfile"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/admin/importer/importfile"
 	"domicile/internal/api"
-	"domicile/internal/importfile"
 )
 
 // importReport is the result of an import.

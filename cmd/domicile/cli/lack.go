@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // explainOne says why somebody has one team or role, or why not.

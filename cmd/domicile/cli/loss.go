@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 func newLossCommand() *cobra.Command {

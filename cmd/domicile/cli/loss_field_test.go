@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // A renamed group costs its people their team: the commands say why, and give a part back.

@@ -19,7 +19,7 @@ import (
 	"domicile/cmd/domicile/mirror"
 	"domicile/internal/api"
 	"domicile/internal/seal"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // mirrorSchema says where a mirror's tables are.

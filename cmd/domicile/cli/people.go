@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // scope selects the users among which a name is looked up.

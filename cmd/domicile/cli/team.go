@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 func newTeamCommand() *cobra.Command {

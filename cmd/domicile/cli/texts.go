@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // texts is the value of a flag for a text or a list of texts, normalized as the API does it. Invalid input stays as it was typed: the API

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"domicile/internal/api"
-	"domicile/internal/text/texttest"
+	"domicile/text/texttest"
 )
 
 // eachFlag visits the flags of all commands.

@@ -13,7 +13,7 @@ import (
 	"domicile/admin/phone"
 	"domicile/admin/phone/phonetest"
 	"domicile/cmd/domicile/node/config"
-	"domicile/internal/mail/mailtest"
+	"domicile/mail/mailtest"
 	"domicile/test/region"
 )
 

@@ -16,8 +16,8 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/egress"
-	"domicile/internal/mail"
 	"domicile/internal/ui"
+	"domicile/mail"
 	"domicile/oidc"
 )
 

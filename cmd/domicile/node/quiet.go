@@ -7,7 +7,7 @@ import (
 	"domicile/admin/phone"
 	"domicile/cluster"
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
+	"domicile/mail"
 )
 
 // A restored region sends nothing until an operator confirms that it is the real one. The leader's jobs wait (see jobs.Deps.Quiet);

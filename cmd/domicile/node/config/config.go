@@ -19,10 +19,10 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
-	"domicile/internal/text"
 	"domicile/internal/textfile"
 	"domicile/internal/ui"
+	"domicile/mail"
+	"domicile/text"
 )
 
 // Config is the configuration file of one node, in YAML. Unknown keys are refused. Durations are Go durations ("5s").

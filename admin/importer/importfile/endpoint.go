@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // SCIMPath reads the base path of a SCIM endpoint, also from its whole address. Empty stays empty.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // list reads a cell with several names, which may be an array of PostgreSQL or JSON.

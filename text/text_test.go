@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"domicile/internal/text"
-	"domicile/internal/text/texttest"
+	"domicile/text"
+	"domicile/text/texttest"
 )
 
 const refused = texttest.Refused

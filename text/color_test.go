@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"testing"
 
-	"domicile/internal/text"
-	"domicile/internal/text/texttest"
+	"domicile/text"
+	"domicile/text/texttest"
 )
 
 // The result goes into style sheets, so it is six digits and nothing else.

@@ -10,7 +10,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // realmProvider is as much of Keycloak's IdentityProviderRepresentation as is read.

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/internal/mail"
-	"domicile/internal/mail/mailtest"
 	"domicile/internal/ui"
+	"domicile/mail"
+	"domicile/mail/mailtest"
 )
 
 // A letter has the brand of its organization: the name as text wherever it stands, and the logo within it.

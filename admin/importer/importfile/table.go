@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"domicile/internal/text"
 	"domicile/internal/textfile"
+	"domicile/text"
 )
 
 // fields are the fields of a table, each with its alternative headers. Headers are compared without case, spaces and punctuation.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // keycloak gathers the realms of an export by name. A directory has a realm's users in files of their own.

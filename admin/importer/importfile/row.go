@@ -10,7 +10,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 func (r *row) source() Source {

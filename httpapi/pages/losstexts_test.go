@@ -1,14 +1,15 @@
-package ui
+package pages
 
 import (
 	"testing"
 
 	"domicile/fsm/directory"
+	"domicile/internal/ui"
 )
 
 // Why something was taken away is said in every language.
 func TestLosses_areTranslated(t *testing.T) {
-	for _, l := range New().Languages()[1:] {
+	for _, l := range ui.New().Languages()[1:] {
 		for _, text := range directory.LossTexts {
 			if !l.Has(text) {
 				t.Errorf("translations/%s has no %q", l.Code, text)

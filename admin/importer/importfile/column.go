@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/internal/text"
+	"domicile/text"
 )
 
 // fallbacks are the headers that other services export. They count only in a table that has none of the field's usual headers.

@@ -19,10 +19,10 @@ import (
 
 	"github.com/emersion/go-smtp"
 
-	"domicile/internal/mail"
-	"domicile/internal/mail/mailtest"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
+	"domicile/mail"
+	"domicile/mail/mailtest"
 )
 
 const sender = "Domicile <no-reply@us.example.com>"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/emersion/go-smtp"
 
-	"domicile/internal/mail"
-	"domicile/internal/mail/mailtest"
 	"domicile/internal/seal"
+	"domicile/mail"
+	"domicile/mail/mailtest"
 )
 
 // relay is a mail server that talks to nobody who is called localhost, as Google's relay.
