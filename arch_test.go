@@ -121,6 +121,7 @@ var deterministic = map[string][]string{
 	"internal/idp":  {},
 	"fsm":           {"github.com/hashicorp/raft"},
 	"fsm/wire":      {},
+	"fsm/record":    {},
 	"fsm/command":   {},
 	"fsm/state":     {},
 	"fsm/feed":      {},
