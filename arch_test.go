@@ -38,14 +38,14 @@ var importTable = map[string][]string{
 	"internal/idp": {},
 	"internal/ui":  {},
 
-	"fsm":           {"fsm/command", "fsm/feed", "fsm/remember", "fsm/state", "fsm/wire", "fsm/directory"},
+	"fsm":           {"fsm/command", "fsm/feed", "fsm/dedup", "fsm/state", "fsm/wire", "fsm/directory"},
 	"fsm/directory": {"internal/idp", "internal/seal"},
 	"fsm/wire":      {},
 	"fsm/tree":      {"fsm/directory"},
-	"fsm/remember":  {"fsm/directory"},
+	"fsm/dedup":     {"fsm/directory"},
 	"fsm/record":    {"fsm/directory", "fsm/wire"},
 	"fsm/command":   {"fsm/directory", "fsm/record", "fsm/wire", "internal/seal"},
-	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/remember", "fsm/tree", "fsm/wire"},
+	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/dedup", "fsm/tree", "fsm/wire"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
 
 	"authserver": {"fsm/directory", "internal/..."},
@@ -126,7 +126,7 @@ var deterministic = map[string][]string{
 	"fsm/state":     {},
 	"fsm/feed":      {},
 	"fsm/tree":      {"github.com/tidwall/btree"},
-	"fsm/remember":  {},
+	"fsm/dedup":     {},
 }
 
 // impure are packages of the standard library that deterministic packages do without, sub-packages included. purePackages are

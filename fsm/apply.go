@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"domicile/fsm/command"
+	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
-	"domicile/fsm/remember"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 )
@@ -180,7 +180,7 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.Remember(remember.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.toRemember(result)})
+		f.state.Remember(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.toRemember(result)})
 	}
 	return result, nil
 }

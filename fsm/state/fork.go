@@ -1,15 +1,15 @@
 package state
 
 import (
+	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
-	"domicile/fsm/remember"
 )
 
 // Fork returns a writer's copy of the view, which remembers no requests. The view and its other forks stay as they are, and
 // may be read and forked meanwhile.
 func (v *View) Fork() *State {
 	s := &State{tables: v.tables, touched: make(map[directory.OrganizationID]*Organization)}
-	s.results = remember.Results{}
+	s.results = dedup.Results{}
 	return s
 }
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
-	"domicile/fsm/remember"
 	"domicile/fsm/tree"
 )
 
@@ -78,10 +78,10 @@ func (s *State) NextSeq() uint64 {
 func (s *State) SetLevel(level uint64) { s.level = level }
 
 // Remembered finds the result of a request that was applied before.
-func (s *State) Remembered(id [16]byte) (remember.Result, bool) { return s.results.Find(id) }
+func (s *State) Remembered(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
 
 // Remember keeps a result until its deadline.
-func (s *State) Remember(row remember.Result) { s.results.Add(row) }
+func (s *State) Remember(row dedup.Result) { s.results.Add(row) }
 
 // Write returns an organization's data for changing; what published views hold stays as it is.
 func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
-	"domicile/fsm/remember"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
@@ -67,7 +67,7 @@ func small(t testing.TB) (*State, *Organization) {
 	Imports.Put(o, &directory.Imported{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
 	SCIMPaths.Put(o, &directory.SCIMPath{Path: "/scim/v2"})
 	s.UseTransaction(directory.Hash{3}, 5000)
-	s.Remember(remember.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
+	s.Remember(dedup.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
 	return s, o
 }
 
@@ -286,7 +286,7 @@ func TestRememberedResults(t *testing.T) {
 	s := New(home)
 	id := func(i int) [16]byte { return [16]byte{byte(i), byte(i >> 8)} }
 	for i := range 40_000 {
-		s.Remember(remember.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
+		s.Remember(dedup.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
 	}
 	view := s.Publish()
 	s.Begin(300)
@@ -312,7 +312,7 @@ func TestRememberedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range []*State{s, restored} {
-		s.Remember(remember.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
+		s.Remember(dedup.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
 		s.Begin(60_000)
 		if row, ok := s.Remembered(id(50_000)); !ok || row.Result != "late" || len(s.results.All()) != 1 {
 			t.Errorf("the late request: %v %q, %d rows", ok, row.Result, len(s.results.All()))

@@ -3,8 +3,8 @@ package state
 import (
 	"iter"
 
+	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
-	"domicile/fsm/remember"
 	"domicile/fsm/tree"
 )
 
@@ -41,7 +41,7 @@ type tables struct {
 	events                                 // of every organization
 	records       records                  // of tables, and what spans the organizations of theirs
 
-	results remember.Results
+	results dedup.Results
 }
 
 type organizationRow struct {

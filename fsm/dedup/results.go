@@ -1,4 +1,4 @@
-package remember
+package dedup
 
 import (
 	"slices"

@@ -1,2 +1,0 @@
-// Package remember keeps the results of commands for as long as somebody may ask again. It never applies anything.
-package remember
