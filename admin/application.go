@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/admin/disclosure"
 	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -26,7 +28,7 @@ func (s *Service) showApplication(a *directory.Application) api.Application {
 
 // chooseForApplication gives an application the chosen fields, if it can have them.
 func chooseForApplication(at api.At, a *directory.Application, in *api.ApplicationFields) error {
-	if err := ledger.MayList(at, in.Attributes, a.Attributes); err != nil {
+	if err := disclosure.CheckList(at, in.Attributes, a.Attributes); err != nil {
 		return err
 	}
 	a.ApplicationFields = directory.ApplicationFields(*in)
@@ -82,14 +84,14 @@ func (s *Service) listApplications(ctx context.Context, _ api.At, _ api.None) (a
 		return api.Applications{}, err
 	}
 	all := slices.SortedStableFunc(view.Applications(), func(a, b *directory.Application) int { return cmp.Compare(a.Created, b.Created) })
-	return api.Applications{Applications: ledger.Each(all, s.showApplication)}, nil
+	return api.Applications{Applications: collections.Map(all, s.showApplication)}, nil
 }
 
 // updateApplication changes the named fields of an application; its secret stays. Errors: KindInvalid with the field,
 // KindNotFound.
 func (s *Service) updateApplication(ctx context.Context, at api.At, in api.Patch[api.ApplicationFields]) (api.Application, error) {
 	return s.changeApplication(ctx, at, func(a *directory.Application) error {
-		chosen, err := ledger.Onto(in, api.ApplicationFields(a.ApplicationFields))
+		chosen, err := ledger.ApplyPatch(in, api.ApplicationFields(a.ApplicationFields))
 		if err != nil {
 			return err
 		}
@@ -132,7 +134,7 @@ func (s *Service) deleteApplication(ctx context.Context, at api.At, _ api.None) 
 // changeApplication changes a copy of the present record, again while others are faster.
 func (s *Service) changeApplication(ctx context.Context, at api.At, change func(*directory.Application) error) (api.Application, error) {
 	var next directory.Application
-	err := ledger.UntilFresh(func() error {
+	err := ledger.RetryIfStale(func() error {
 		present, err := s.application(ctx, at)
 		if err != nil {
 			return err

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/disclosure"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/scim/schema"
 )
 
@@ -21,7 +22,7 @@ func (s *Service) listAttributes(ctx context.Context, at api.At, _ api.None) (ap
 	}
 	org, now := o.Record(), directory.Time(s.deps.Now().UnixMicro())
 	recipients := view.Recipients(org.ID)
-	return api.Attributes{Withheld: org.Withheld, Attributes: ledger.Each(attributesOf(o), func(name string) api.Attribute {
+	return api.Attributes{Withheld: org.Withheld, Attributes: collections.Map(attributesOf(o), func(name string) api.Attribute {
 		shown := api.Attribute{Name: name, Withheld: directory.Lists(org.Withheld, name), Profile: directory.Lists(directory.ProfileAttributes, name)}
 		for _, r := range recipients {
 			if directory.Lists(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
@@ -67,7 +68,7 @@ func (s *Service) listUserAttributes(_ context.Context, at api.At, o *state.Orga
 	}
 	for name, value := range user.AllAttributes() {
 		withheld := directory.Lists(o.Record().Withheld, name)
-		if at.User != "" || !withheld && ledger.Gets(at, name) {
+		if at.User != "" || !withheld && disclosure.CanRead(at, name) {
 			shown.Attributes = append(shown.Attributes, api.UserAttribute{Name: name, Value: json.RawMessage(value), Withheld: withheld})
 		}
 	}

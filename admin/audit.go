@@ -11,15 +11,17 @@ import (
 
 	"domicile/admin/auditfile"
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // listAudit returns a page of an audit log, of an organization's or the region's own, newest first. Rows that are pushed out between two
 // pages are missing. Errors: KindInvalid, KindNotFound.
 func (s *Service) listAudit(ctx context.Context, at api.At, in api.AuditQuery) (api.Audit, error) {
-	size, older, err := ledger.NewestFirst(in.Paging)
+	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.Audit{}, err
 	}
@@ -27,9 +29,9 @@ func (s *Service) listAudit(ctx context.Context, at api.At, in api.AuditQuery) (
 	if err != nil {
 		return api.Audit{}, err
 	}
-	rest := ledger.Where(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := ledger.Take(rest, size, func(row *directory.AuditRow) string { return directory.Pair(row.Seq, row.Ordinal) })
-	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: ledger.Each(rows, log.show)}, nil
+	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.AuditRow) string { return directory.Pair(row.Seq, row.Ordinal) })
+	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.show)}, nil
 }
 
 // saveAudit returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
@@ -38,7 +40,7 @@ func (s *Service) saveAudit(ctx context.Context, at api.At, in api.AuditQuery) (
 	if err != nil {
 		return api.Download{}, err
 	}
-	return sheetOf("audit.csv", ledger.Show(rows, log.show)), nil
+	return sheetOf("audit.csv", collections.MapSeq(rows, log.show)), nil
 }
 
 // exportAudit returns a whole log as a file that can be verified. Errors: KindNotFound.
@@ -76,7 +78,7 @@ func (s *Service) auditRows(ctx context.Context, at api.At, q *api.AuditQuery) (
 	}
 	log, rows, first := &auditLog{view: view}, view.RegionAudit(), view.RegionAuditFrom(0)
 	if at.Organization != "" {
-		if log.o, err = ledger.Find(view, at); err != nil {
+		if log.o, err = ledger.FindOrganization(view, at); err != nil {
 			return nil, nil, err
 		}
 		rows, first, log.gone = log.o.Audit(), log.o.AuditFrom(0), teamsGone(log.o)
@@ -87,7 +89,7 @@ func (s *Service) auditRows(ctx context.Context, at api.At, q *api.AuditQuery) (
 		about = log.about(q.User, rows)
 	}
 	event, search := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*"), directory.Fold(strings.TrimSpace(q.Search))
-	return log, ledger.Where(rows, func(row *directory.AuditRow) bool {
+	return log, collections.Filter(rows, func(row *directory.AuditRow) bool {
 		return then(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) && about(row) &&
 			(search == "" || log.says(row, search))
 	}), nil
@@ -109,7 +111,7 @@ func (l *auditLog) about(asked string, rows iter.Seq[*directory.AuditRow]) func(
 		return is(directory.ResourceID(actor), actor) || is(directory.ResourceID(row.Subject), names...)
 	}
 	exactly, alike := personCalled(l.o, asked), personCalled(l.o, asked)
-	return ledger.Exactly(rows, func(row *directory.AuditRow) bool { return either(row, exactly.is) },
+	return collections.ExactOrSimilar(rows, func(row *directory.AuditRow) bool { return either(row, exactly.is) },
 		func(row *directory.AuditRow) bool { return either(row, alike.may) })
 }
 

@@ -48,7 +48,7 @@ func (s *Service) organizationOf(ctx context.Context, session *directory.Session
 	if o, ok := view.Organization(session.Organization); ok {
 		return o, nil
 	}
-	return nil, ledger.NoOrganization(session.Organization)
+	return nil, ledger.OrganizationNotFound(session.Organization)
 }
 
 // standingOf says as what a person of an organization uses the console.
@@ -76,7 +76,7 @@ func (s *Service) Where(ctx context.Context, caller api.Caller, slug string) (*d
 		o, ok = view.Organization(directory.OrganizationID(caller.Organization))
 	}
 	if !ok || !caller.ActsIn(string(o.Record().ID)) {
-		return nil, ledger.None("organization", slug)
+		return nil, ledger.NotFound("organization", slug)
 	}
 	return o.Record(), nil
 }

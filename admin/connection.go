@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 	"domicile/text"
 )
@@ -120,7 +120,7 @@ func (s *Service) putConnection(ctx context.Context, at api.At, in api.NewConnec
 	if err := r.complete(s.deps.Now()); err != nil {
 		return api.Connection{}, err
 	}
-	chosen := directory.Connection{Domains: ledger.Each(in.Domains, foldDomain), Enabled: in.Enabled == nil || *in.Enabled}
+	chosen := directory.Connection{Domains: collections.Map(in.Domains, foldDomain), Enabled: in.Enabled == nil || *in.Enabled}
 	if err := directory.ValidateDomains(chosen.Domains); err != nil {
 		return api.Connection{}, err
 	}
@@ -197,7 +197,7 @@ func maySignIn(view *state.View, o *state.Organization, field string) error {
 }
 
 func roomForConnection(o *state.Organization) error {
-	if ledger.Count(o.Connections()) >= maxConnections {
+	if collections.Count(o.Connections()) >= maxConnections {
 		return directory.Errorf(directory.KindTooLarge, "", "an organization has at most %d connections", maxConnections)
 	}
 	return nil
@@ -396,7 +396,7 @@ func (s *Service) takesOnlyPrevious(ctx context.Context, c *directory.Connection
 
 // listConnections returns an organization's connections, oldest first. Errors: KindNotFound.
 func (s *Service) listConnections(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Connections, error) {
-	return api.Connections{Connections: ledger.Each(connectionsOf(o), func(c *directory.Connection) api.Connection { return s.showConnection(o, c) })}, nil
+	return api.Connections{Connections: collections.Map(connectionsOf(o), func(c *directory.Connection) api.Connection { return s.showConnection(o, c) })}, nil
 }
 
 // connectionsOf returns an organization's connections, oldest first.

@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // connectionRequestFields is what an owner chooses about a connection.
@@ -31,7 +33,7 @@ type connectionRequestFields struct {
 
 func connectionRequestFieldsOf(in *api.RequestFields) connectionRequestFields {
 	return connectionRequestFields{
-		registration: registrationOf(&in.Registration, in.ClientSecret), domains: ledger.Each(in.Domains, foldDomain), breakGlass: ledger.Each(in.BreakGlass, foldAddress),
+		registration: registrationOf(&in.Registration, in.ClientSecret), domains: collections.Map(in.Domains, foldDomain), breakGlass: collections.Map(in.BreakGlass, foldAddress),
 		phone: phoneOf(in.Phone), directorySync: in.DirectorySync, freeDomains: in.FreeDomains,
 	}
 }
@@ -77,7 +79,7 @@ func (s *Service) showConnectionRequest(o *state.Organization, r *directory.Conn
 		Connection: string(r.Connection), State: r.State.String(), Registration: registration, ClientSecret: secretOf(r, active),
 		BreakGlass: r.BreakGlass, Phone: showPhone(r.Phone), DirectorySync: r.DirectorySync, ConnectionSetup: s.showSetup(wanted), Note: r.Note, Author: r.Author,
 		Reviewer: r.Reviewer, Created: r.Created.UTC(), Modified: r.Modified.UTC(), Version: r.Version,
-		Domains: ledger.Each(r.Domains, func(name string) api.ConnectionRequestDomain {
+		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := domainClaimOf(o, name)
 			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.belongs}
 		}),
@@ -500,29 +502,29 @@ func (s *Service) checkConnectionRequest(ctx context.Context, at api.At, o *stat
 // listConnectionRequests returns an organization's connection requests, oldest first. Errors: KindNotFound.
 func (s *Service) listConnectionRequests(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ConnectionRequests, error) {
 	all := slices.SortedStableFunc(o.ConnectionRequests(), func(a, b *directory.ConnectionRequest) int { return cmp.Compare(a.Created, b.Created) })
-	return api.ConnectionRequests{Requests: ledger.Each(all, func(r *directory.ConnectionRequest) api.ConnectionRequest { return s.showConnectionRequest(o, r) })}, nil
+	return api.ConnectionRequests{Requests: collections.Map(all, func(r *directory.ConnectionRequest) api.ConnectionRequest { return s.showConnectionRequest(o, r) })}, nil
 }
 
 // reviewConnectionRequests returns a page of the requests of all organizations, by organization and id. Errors: KindInvalid.
 func (s *Service) reviewConnectionRequests(ctx context.Context, _ api.At, in api.ConnectionRequestQuery) (api.ConnectionRequests, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.ConnectionRequests{}, err
 	}
 	org, id, ok := strings.Cut(after, "/")
 	if after != "" && !ok {
-		return api.ConnectionRequests{}, ledger.BadToken()
+		return api.ConnectionRequests{}, paging.InvalidToken()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.ConnectionRequests{}, err
 	}
-	rest := ledger.Where(connectionRequestsOf(view), func(r *directory.ConnectionRequest) bool {
+	rest := collections.Filter(connectionRequestsOf(view), func(r *directory.ConnectionRequest) bool {
 		past := string(r.Organization) > org || string(r.Organization) == org && string(r.ID) > id
 		return past && (in.State == "" || r.State.String() == in.State)
 	})
-	page, next := ledger.Take(rest, size, func(r *directory.ConnectionRequest) string { return string(r.Organization) + "/" + string(r.ID) })
-	return api.ConnectionRequests{NextPage: next, Requests: ledger.Each(page, func(r *directory.ConnectionRequest) api.ConnectionRequest {
+	page, next := paging.Take(rest, size, func(r *directory.ConnectionRequest) string { return string(r.Organization) + "/" + string(r.ID) })
+	return api.ConnectionRequests{NextPage: next, Requests: collections.Map(page, func(r *directory.ConnectionRequest) api.ConnectionRequest {
 		o, _ := view.Organization(r.Organization)
 		return s.showConnectionRequest(o, r)
 	})}, nil
@@ -578,5 +580,5 @@ func untilFreshOr(version uint64, change func() error) error {
 	if version != 0 {
 		return change()
 	}
-	return ledger.UntilFresh(change)
+	return ledger.RetryIfStale(change)
 }

@@ -3,17 +3,18 @@ package admin
 import (
 	"context"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // listCredentials returns a page of what addresses of an organization sign in with here, by address. Errors: KindInvalid,
 // KindNotFound.
 func (s *Service) listCredentials(ctx context.Context, at api.At, in api.Paging) (api.CredentialsList, error) {
-	size, after, err := ledger.Bounds(in)
+	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.CredentialsList{}, err
 	}
@@ -21,9 +22,9 @@ func (s *Service) listCredentials(ctx context.Context, at api.At, in api.Paging)
 	if err != nil {
 		return api.CredentialsList{}, err
 	}
-	rest := ledger.Where(o.AllCredentials(), func(c *directory.Credentials) bool { return c.Email > after })
-	rows, next := ledger.Take(rest, size, func(c *directory.Credentials) string { return c.Email })
-	return api.CredentialsList{NextPage: next, Credentials: ledger.Each(rows, func(c *directory.Credentials) api.Credentials {
+	rest := collections.Filter(o.AllCredentials(), func(c *directory.Credentials) bool { return c.Email > after })
+	rows, next := paging.Take(rest, size, func(c *directory.Credentials) string { return c.Email })
+	return api.CredentialsList{NextPage: next, Credentials: collections.Map(rows, func(c *directory.Credentials) api.Credentials {
 		kind, _ := o.AccountKind(c.Email)
 		return showCredentials(c, kind)
 	})}, nil
@@ -33,7 +34,7 @@ func (s *Service) listCredentials(ctx context.Context, at api.At, in api.Paging)
 func showCredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
 	return api.Credentials{
 		ID: c.Handle, Email: c.Email, AccountKind: kind.String(), Recovery: len(c.Recovery), Link: c.LinksExpire().UTCOrNil(),
-		Created: c.Created.UTC(), Modified: c.Modified.UTC(), Passkeys: ledger.Each(c.Passkeys, func(p directory.Passkey) api.Passkey {
+		Created: c.Created.UTC(), Modified: c.Modified.UTC(), Passkeys: collections.Map(c.Passkeys, func(p directory.Passkey) api.Passkey {
 			return api.Passkey{Name: p.Name, Created: p.Created.UTC(), LastUsed: p.LastUsed.UTCOrNil()}
 		}),
 	}

@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // syncStep is a step of a request for SCIM. api.DirectorySyncOperations says who may take which.
@@ -84,23 +85,23 @@ const (
 // reviewRequests returns a page of all that waits for the operator, by organization: its request for SCIM alone comes before those for
 // connections. Errors: KindInvalid.
 func (s *Service) reviewRequests(ctx context.Context, _ api.At, in api.Paging) (api.Reviews, error) {
-	size, after, err := ledger.Bounds(in)
+	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.Reviews{}, err
 	}
 	org, id, ok := strings.Cut(after, "/")
 	if after != "" && !ok {
-		return api.Reviews{}, ledger.BadToken()
+		return api.Reviews{}, paging.InvalidToken()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Reviews{}, err
 	}
-	rest := ledger.Where(reviewsOf(view), func(r *api.Review) bool {
+	rest := collections.Filter(reviewsOf(view), func(r *api.Review) bool {
 		return r.Organization.ID > org || r.Organization.ID == org && r.ID > id
 	})
-	page, next := ledger.Take(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
-	return api.Reviews{NextPage: next, Reviews: ledger.Each(page, func(r *api.Review) api.Review { return *r })}, nil
+	page, next := paging.Take(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
+	return api.Reviews{NextPage: next, Reviews: collections.Map(page, func(r *api.Review) api.Review { return *r })}, nil
 }
 
 func reviewsOf(view *state.View) iter.Seq[*api.Review] {

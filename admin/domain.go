@@ -9,11 +9,11 @@ import (
 	"golang.org/x/net/publicsuffix"
 	"golang.org/x/sync/errgroup"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -74,7 +74,7 @@ func (s *Service) listDomains(_ context.Context, _ api.At, o *state.Organization
 		}
 	}
 	slices.Sort(names)
-	return api.Domains{Domains: ledger.Each(names, func(name string) api.Domain {
+	return api.Domains{Domains: collections.Map(names, func(name string) api.Domain {
 		claim := domainClaimOf(o, name)
 		return claim.show()
 	})}, nil

@@ -19,7 +19,7 @@ import (
 
 // importPart takes in a part of what an organization had at another service. Rows that cannot come are in the answer. Errors: KindUnavailable.
 func (s *Service) importPart(ctx context.Context, at api.At, in api.ImportPart) (out api.ImportOutcomes, err error) {
-	err = ledger.UntilFresh(func() error {
+	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return err

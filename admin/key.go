@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"domicile/admin/disclosure"
 	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -38,7 +40,7 @@ func (s *Service) createKey(ctx context.Context, at api.At, in api.NewRegionKey)
 	key := &directory.Key{Kind: directory.KeyOfProgram, KeyFields: directory.KeyFields{
 		Name: in.Name, Rights: in.Rights, Organizations: idsOf[directory.OrganizationID](in.Organizations), Attributes: in.Attributes,
 	}}
-	if err := ledger.MayList(at, in.Attributes, nil); err != nil {
+	if err := disclosure.CheckList(at, in.Attributes, nil); err != nil {
 		return api.CreatedKey{}, err
 	}
 	for _, right := range in.Rights {
@@ -140,7 +142,7 @@ func (s *Service) createConsoleLink(ctx context.Context, at api.At, _ api.None) 
 // listKeys returns an organization's keys, or those of the region, oldest first. Errors: KindNotFound.
 func (s *Service) listKeys(ctx context.Context, at api.At, _ api.None) (api.Keys, error) {
 	view, keys, err := s.keysOf(ctx, at, func(k *directory.Key) bool { return k.Kind != directory.KeyOfGuest })
-	return api.Keys{Keys: ledger.Each(keys, func(k *directory.Key) api.Key { return s.showKey(view, k) })}, err
+	return api.Keys{Keys: collections.Map(keys, func(k *directory.Key) api.Key { return s.showKey(view, k) })}, err
 }
 
 // keysOf lists some of the keys that are good now.
@@ -150,12 +152,12 @@ func (s *Service) keysOf(ctx context.Context, at api.At, wanted func(*directory.
 		return nil, nil, err
 	}
 	if at.Organization != "" {
-		if _, err := ledger.Find(view, at); err != nil {
+		if _, err := ledger.FindOrganization(view, at); err != nil {
 			return nil, nil, err
 		}
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	keys := slices.Collect(ledger.Where(view.KeysOf(directory.OrganizationID(at.Organization)), func(k *directory.Key) bool {
+	keys := slices.Collect(collections.Filter(view.KeysOf(directory.OrganizationID(at.Organization)), func(k *directory.Key) bool {
 		return wanted(k) && !k.Expired(now)
 	}))
 	slices.SortFunc(keys, func(a, b *directory.Key) int {
@@ -196,5 +198,5 @@ func (s *Service) makerLeft(view *state.View, k *directory.Key) bool {
 
 // idsOf returns ids as another kind of text.
 func idsOf[To, From ~string](ids []From) []To {
-	return ledger.Each(ids, func(id From) To { return To(id) })
+	return collections.Map(ids, func(id From) To { return To(id) })
 }

@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // maxCascadeRounds limits how often a cascade looks again for keys that were created while it ran.
@@ -66,16 +67,16 @@ func (s *Service) revokeDescendants(ctx context.Context, at api.At) error {
 func (s *Service) listKeyDescendants(ctx context.Context, at api.At, _ api.None) (api.KeyDescendants, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err == nil && at.Organization != "" {
-		_, err = ledger.Find(view, at)
+		_, err = ledger.FindOrganization(view, at)
 	}
 	if err != nil {
 		return api.KeyDescendants{}, err
 	}
 	keys := s.descendants(view, at, map[string]bool{directory.ActorKeyPrefix + at.ID: true})
 	if _, exists := view.Key(directory.OrganizationID(at.Organization), directory.KeyID(at.ID)); !exists && (len(keys) == 0 || existsAnywhere(view, at.ID)) {
-		return api.KeyDescendants{}, ledger.None("key", at.ID)
+		return api.KeyDescendants{}, ledger.NotFound("key", at.ID)
 	}
-	return api.KeyDescendants{Descendants: ledger.Each(keys, func(k *directory.Key) api.KeyDescendant {
+	return api.KeyDescendants{Descendants: collections.Map(keys, func(k *directory.Key) api.KeyDescendant {
 		creators := view.CreatorsOf(k)
 		shown := api.KeyDescendant{ID: string(k.ID), Kind: "program", Name: k.Name, Creator: creators[len(creators)-1], Expires: k.Expires.UTC()}
 		if k.Kind == directory.KeyOfGuest {
@@ -106,7 +107,7 @@ func (s *Service) descendants(view *state.View, at api.At, ancestors map[string]
 		candidates = view.KeysOf(directory.OrganizationID(at.Organization))
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	keys := slices.Collect(ledger.Where(candidates, func(k *directory.Key) bool {
+	keys := slices.Collect(collections.Filter(candidates, func(k *directory.Key) bool {
 		_, here := view.Organization(k.Organization)
 		return (here || k.Organization == "") && !k.Expired(now) &&
 			slices.ContainsFunc(view.CreatorsOf(k), func(actor string) bool { return ancestors[actor] })

@@ -5,11 +5,12 @@ import (
 	"slices"
 	"strconv"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // convertUsers hands users over to the organization's IdP or takes them from it, all or none. Errors: KindInvalid when one is
@@ -23,7 +24,7 @@ func (s *Service) convertUsers(ctx context.Context, at api.At, in api.UserConver
 		return api.UserConversionResult{}, err
 	}
 	to := sourceOf(in.To)
-	ids := ledger.Each(in.IDs, func(id string) directory.ResourceID { return directory.ResourceID(id) })
+	ids := collections.Map(in.IDs, func(id string) directory.ResourceID { return directory.ResourceID(id) })
 	counted := make(map[directory.ResourceID]bool, len(ids))
 	for _, id := range ids {
 		if u, ok := o.User(id); ok && u.Source != to {
@@ -48,10 +49,10 @@ func (s *Service) renameUsers(ctx context.Context, at api.At, in api.UserRenamin
 	renames, collisions := o.RenamePlan()
 	plan := api.UserRenamingResult{
 		DryRun: in.DryRun, Count: len(renames), CollisionCount: len(collisions),
-		Renames: ledger.Each(renames[:min(len(renames), maxPlanned)], func(r directory.Rename) api.Renaming {
+		Renames: collections.Map(renames[:min(len(renames), maxPlanned)], func(r directory.Rename) api.Renaming {
 			return api.Renaming{ID: string(r.User.ID), From: r.User.UserName, To: r.To}
 		}),
-		Collisions: ledger.Each(collisions[:min(len(collisions), maxPlanned)], func(c directory.RenameCollision) api.RenamingCollision {
+		Collisions: collections.Map(collisions[:min(len(collisions), maxPlanned)], func(c directory.RenameCollision) api.RenamingCollision {
 			return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, With: string(c.With.ID)}
 		}),
 	}
@@ -65,23 +66,23 @@ func (s *Service) renameUsers(ctx context.Context, at api.At, in api.UserRenamin
 
 // listDeletedUsers returns a page of users that may be restored, the last deleted first. Errors: KindInvalid, KindNotFound.
 func (s *Service) listDeletedUsers(ctx context.Context, at api.At, in api.Paging) (api.DeletedUsers, error) {
-	size, after, err := ledger.Bounds(in)
+	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.DeletedUsers{}, err
 	}
 	before := ^uint64(0)
 	if after != "" {
 		if before, err = strconv.ParseUint(after, 10, 64); err != nil {
-			return api.DeletedUsers{}, ledger.BadToken()
+			return api.DeletedUsers{}, paging.InvalidToken()
 		}
 	}
 	o, err := s.Organization(ctx, at)
 	if err != nil {
 		return api.DeletedUsers{}, err
 	}
-	rest := ledger.Where(o.DeletedUsers(), func(u *directory.DeletedUser) bool { return u.Seq < before })
-	rows, next := ledger.Take(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
-	return api.DeletedUsers{NextPage: next, Users: ledger.Each(rows, func(u *directory.DeletedUser) api.UserWithGroups { return showDeletedUser(at, o, u) })}, nil
+	rest := collections.Filter(o.DeletedUsers(), func(u *directory.DeletedUser) bool { return u.Seq < before })
+	rows, next := paging.Take(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
+	return api.DeletedUsers{NextPage: next, Users: collections.Map(rows, func(u *directory.DeletedUser) api.UserWithGroups { return showDeletedUser(at, o, u) })}, nil
 }
 
 func showDeletedUser(at api.At, o *state.Organization, u *directory.DeletedUser) api.UserWithGroups {

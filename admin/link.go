@@ -8,32 +8,33 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // listLinks returns a page of an organization's links, by connection and subject. Errors: KindInvalid, KindNotFound.
 func (s *Service) listLinks(ctx context.Context, at api.At, in api.Paging) (api.Links, error) {
-	size, after, err := ledger.Bounds(in)
+	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.Links{}, err
 	}
 	last := strings.Split(after, "\x00")
 	if after != "" && len(last) != 3 {
-		return api.Links{}, ledger.BadToken()
+		return api.Links{}, paging.InvalidToken()
 	}
 	o, err := s.Organization(ctx, at)
 	if err != nil {
 		return api.Links{}, err
 	}
-	rest := ledger.Where(o.Links(), func(l *directory.Link) bool {
+	rest := collections.Filter(o.Links(), func(l *directory.Link) bool {
 		return after == "" || slices.Compare(linkParts(l), last) > 0
 	})
-	links, next := ledger.Take(rest, size, func(l *directory.Link) string { return strings.Join(linkParts(l), "\x00") })
-	return api.Links{NextPage: next, Links: ledger.Each(links, func(l *directory.Link) api.Link { return showLink(o, l) })}, nil
+	links, next := paging.Take(rest, size, func(l *directory.Link) string { return strings.Join(linkParts(l), "\x00") })
+	return api.Links{NextPage: next, Links: collections.Map(links, func(l *directory.Link) api.Link { return showLink(o, l) })}, nil
 }
 
 func showLink(o *state.Organization, l *directory.Link) api.Link {
@@ -52,7 +53,7 @@ func (s *Service) listUserLinks(ctx context.Context, at api.At, _ api.None) (api
 	if err != nil {
 		return api.Links{}, err
 	}
-	return api.Links{Links: ledger.Each(links, func(l *directory.Link) api.Link { return showLink(o, l) })}, nil
+	return api.Links{Links: collections.Map(links, func(l *directory.Link) api.Link { return showLink(o, l) })}, nil
 }
 
 func (s *Service) linksOf(ctx context.Context, at api.At) (*state.Organization, []*directory.Link, error) {

@@ -26,7 +26,7 @@ func Allow(at api.At, need api.Need) error {
 	case region && len(at.Organizations) > 0 && !listsOrganizations:
 		return directory.Errorf(directory.KindForbidden, "", "this key is limited to some organizations, and this is about the region")
 	case !region && !at.ActsIn(at.Organization), region && at.Authority != api.Operator:
-		return ledger.NoOrganization(directory.OrganizationID(at.Organization))
+		return ledger.OrganizationNotFound(directory.OrganizationID(at.Organization))
 	case at.May(need):
 		return nil
 	case at.Authority.May(need.Least) && at.Guest:

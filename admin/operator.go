@@ -4,12 +4,12 @@ import (
 	"context"
 	"io"
 
-	"domicile/admin/ledger"
 	"domicile/admin/residency"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // Operator is what the operator's commands and screens ask of the cluster. cluster.Node satisfies it; cmd hands it over.
@@ -28,7 +28,7 @@ type Operator interface {
 
 // listMembers returns the nodes of the region as this node knows them and finds them, also while there is no leader.
 func (s *Service) listMembers(ctx context.Context, _ api.At, _ api.None) (api.Members, error) {
-	shown := api.Members{Members: ledger.Each(s.deps.Operator.Survey(ctx), showMember)}
+	shown := api.Members{Members: collections.Map(s.deps.Operator.Survey(ctx), showMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return shown, nil //nolint:nilerr // who looks for the fault needs the nodes most

@@ -12,10 +12,12 @@ import (
 	"golang.org/x/net/idna"
 
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // The values of scim_token_mode.
@@ -62,13 +64,13 @@ func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 // chooseForOrganization gives an organization the chosen fields; the slices of the record that it came from are never written.
 func chooseForOrganization(org *directory.Organization, in *api.OrganizationFields) (err error) {
 	copyAlike(&org.OrganizationFields, in)
-	org.Name, org.Domains = strings.TrimSpace(in.Name), ledger.Each(in.Domains, foldDomain)
+	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, foldDomain)
 	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
 	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
 		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
 	}
-	org.BreakGlass, org.Phone, org.RootEmail = ledger.Each(in.BreakGlass, foldAddress), phoneOf(in.Phone), ""
+	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass, foldAddress), phoneOf(in.Phone), ""
 	if in.Root != nil {
 		org.RootEmail = foldAddress(in.Root.Email)
 	}
@@ -151,12 +153,12 @@ func (s *Service) getOrganization(ctx context.Context, at api.At, _ api.None) (a
 
 // listOrganizations returns a page of the organizations in which the caller acts, by id. Those made or deleted between two pages may be missing, never twice.
 func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.OrganizationQuery) (api.Organizations, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Organizations{}, err
 	}
 	if after != "" && !organizationID.MatchString(after) {
-		return api.Organizations{}, ledger.BadToken()
+		return api.Organizations{}, paging.InvalidToken()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -173,11 +175,11 @@ func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.Organ
 		return api.Organizations{}, nil
 	}
 	search := directory.Fold(strings.TrimSpace(in.Search))
-	rest := ledger.Where(ledger.Show(view.Organizations(), (*state.Organization).Record), func(o *directory.Organization) bool {
+	rest := collections.Filter(collections.MapSeq(view.Organizations(), (*state.Organization).Record), func(o *directory.Organization) bool {
 		return string(o.ID) > after && at.ActsIn(string(o.ID)) && mentions(o, search)
 	})
-	page, next := ledger.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
-	return api.Organizations{NextPage: next, Organizations: ledger.Each(page, s.showOrganization)}, nil
+	page, next := paging.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
+	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.showOrganization)}, nil
 }
 
 // mentions reports whether an organization has a folded text in its name, slug or a domain, or as its reference id.
@@ -199,7 +201,7 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 	err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
 		org = *o.Record()
 		required := org.SignIn.RequireSSO
-		chosen, err := ledger.Onto(in, api.OrganizationChange{OrganizationFields: chosenOfOrganization(&org)})
+		chosen, err := ledger.ApplyPatch(in, api.OrganizationChange{OrganizationFields: chosenOfOrganization(&org)})
 		if err != nil {
 			return err
 		}

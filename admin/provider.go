@@ -4,10 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // maxNamedConnections is how many of the connections to a provider are named.
@@ -15,7 +16,7 @@ const maxNamedConnections = 20
 
 // listProviders returns a page of the identity providers of which the region keeps a document, by issuer. Errors: KindInvalid.
 func (s *Service) listProviders(ctx context.Context, _ api.At, in api.ProviderQuery) (api.Providers, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Providers{}, err
 	}
@@ -29,8 +30,8 @@ func (s *Service) listProviders(ctx context.Context, _ api.At, in api.ProviderQu
 		}
 		return api.Providers{}, nil
 	}
-	providers, next := ledger.Take(view.ProvidersFrom(after), size, func(p *directory.Provider) string { return p.Issuer })
-	return api.Providers{NextPage: next, Providers: ledger.Each(providers, func(p *directory.Provider) api.Provider { return showProvider(view, p) })}, nil
+	providers, next := paging.Take(view.ProvidersFrom(after), size, func(p *directory.Provider) string { return p.Issuer })
+	return api.Providers{NextPage: next, Providers: collections.Map(providers, func(p *directory.Provider) api.Provider { return showProvider(view, p) })}, nil
 }
 
 // showProvider returns what the region keeps of a provider, but for the documents themselves, with who signs in there.

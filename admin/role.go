@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func showRole(r *directory.Role) api.Role {
@@ -28,7 +29,7 @@ func (s *Service) listRoles(ctx context.Context, _ api.At, _ api.None) (api.Role
 	if err != nil {
 		return api.Roles{}, err
 	}
-	return api.Roles{Roles: ledger.Each(slices.Collect(view.Roles()), showRole)}, nil
+	return api.Roles{Roles: collections.Map(slices.Collect(view.Roles()), showRole)}, nil
 }
 
 // getRole finds a role. Errors: KindNotFound.
@@ -47,19 +48,19 @@ func (s *Service) role(ctx context.Context, at api.At) (*directory.Role, error) 
 	}
 	role, ok := view.Role(directory.RoleID(at.ID))
 	if !ok {
-		return nil, ledger.None("role", at.ID)
+		return nil, ledger.NotFound("role", at.ID)
 	}
 	return role, nil
 }
 
 // updateRole changes the named fields of a role. Errors: KindInvalid with the field, KindNotFound.
 func (s *Service) updateRole(ctx context.Context, at api.At, in api.Patch[api.RoleFields]) (role api.Role, err error) {
-	err = ledger.UntilFresh(func() error {
+	err = ledger.RetryIfStale(func() error {
 		present, err := s.role(ctx, at)
 		if err != nil {
 			return err
 		}
-		chosen, err := ledger.Onto(in, api.RoleFields(present.RoleFields))
+		chosen, err := ledger.ApplyPatch(in, api.RoleFields(present.RoleFields))
 		if err != nil {
 			return err
 		}

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/scim/schema"
 )
 
@@ -105,7 +105,7 @@ func (s *Service) getSchema(_ context.Context, at api.At, o *state.Organization,
 
 // listSchemas returns an organization's extension schemas, by URN. Errors: KindNotFound.
 func (s *Service) listSchemas(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ExtensionSchemas, error) {
-	return api.ExtensionSchemas{Schemas: ledger.Each(slices.Collect(o.Schemas()), showSchema)}, nil
+	return api.ExtensionSchemas{Schemas: collections.Map(slices.Collect(o.Schemas()), showSchema)}, nil
 }
 
 // deleteSchema removes an extension schema that no user and no group holds values of. Errors: KindNotFound, KindConflict.

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -19,7 +19,7 @@ func (s *Service) showSCIMClient(o *state.Organization, c *directory.SCIMClient)
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, c.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, c.ID))
 	return api.ScimClient{
-		ID: string(c.ID), Name: c.Name, RedirectURIs: c.RedirectURIs, Created: c.Created.UTC(), Tokens: ledger.Each(tokens, showToken),
+		ID: string(c.ID), Name: c.Name, RedirectURIs: c.RedirectURIs, Created: c.Created.UTC(), Tokens: collections.Map(tokens, showToken),
 		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize", TokenURL: s.deps.Region.URL + "/oauth/token",
 	}
 }
@@ -64,7 +64,7 @@ func (s *Service) getSCIMClient(_ context.Context, at api.At, o *state.Organizat
 // listSCIMClients returns an organization's OAuth 2.0 clients, oldest first. Errors: KindNotFound.
 func (s *Service) listSCIMClients(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimClients, error) {
 	all := slices.SortedStableFunc(o.SCIMClients(), func(a, b *directory.SCIMClient) int { return cmp.Compare(a.Created, b.Created) })
-	return api.ScimClients{Clients: ledger.Each(all, func(c *directory.SCIMClient) api.ScimClient { return s.showSCIMClient(o, c) })}, nil
+	return api.ScimClients{Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.showSCIMClient(o, c) })}, nil
 }
 
 // deleteSCIMClient removes a client; its tokens are refused as soon as this applies. Errors: KindNotFound.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/text"
 )
 
@@ -84,7 +84,7 @@ func (p *person) look(id directory.ResourceID, matches func(*directory.User) boo
 // text counts.
 func rowsAbout[T any](o *state.Organization, asked string, rows iter.Seq[T], who func(T) (directory.ResourceID, []string)) func(T) bool {
 	exactly, alike := personCalled(o, asked), personCalled(o, asked)
-	return ledger.Exactly(rows, func(row T) bool { id, names := who(row); return exactly.is(id, names...) },
+	return collections.ExactOrSimilar(rows, func(row T) bool { id, names := who(row); return exactly.is(id, names...) },
 		func(row T) bool { id, names := who(row); return alike.may(id, names...) })
 }
 

@@ -7,11 +7,12 @@ import (
 	"strconv"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // endedHere is why sessions end that somebody ends through the console, as the audit log says it.
@@ -20,7 +21,7 @@ const endedHere = "revoked"
 // listSessions returns a page of the sessions that have not ended, by user and then oldest first. Of sessions that begin or end
 // between two pages some may be missing. Errors: KindInvalid, KindNotFound.
 func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQuery) (api.PersonSessions, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.PersonSessions{}, err
 	}
@@ -28,7 +29,7 @@ func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQue
 	if after != "" {
 		var ok bool
 		if last, ok = parseSessionPosition(after); !ok {
-			return api.PersonSessions{}, ledger.BadToken()
+			return api.PersonSessions{}, paging.InvalidToken()
 		}
 	}
 	o, err := s.Organization(ctx, at)
@@ -40,11 +41,11 @@ func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQue
 		return api.PersonSessions{}, err
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	rest := ledger.Where(rows, func(session *directory.Session) bool {
+	rest := collections.Filter(rows, func(session *directory.Session) bool {
 		return !session.Expired(now) && (after == "" || last.before(session))
 	})
-	sessions, next := ledger.Take(rest, size, func(session *directory.Session) string { return positionOf(session).String() })
-	return api.PersonSessions{NextPage: next, Sessions: ledger.Each(sessions, func(s *directory.Session) api.PersonSession {
+	sessions, next := paging.Take(rest, size, func(session *directory.Session) string { return positionOf(session).String() })
+	return api.PersonSessions{NextPage: next, Sessions: collections.Map(sessions, func(s *directory.Session) api.PersonSession {
 		return showSession(o, s)
 	})}, nil
 }

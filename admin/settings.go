@@ -10,11 +10,12 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func showSettings(s *directory.Settings) api.Settings {
 	return api.Settings{
-		Plans: ledger.Each(s.Plans, func(p directory.Plan) api.Plan { return api.Plan(p) }), DefaultPlan: s.DefaultPlan, NewSCIM: s.NewSCIM.String(),
+		Plans: collections.Map(s.Plans, func(p directory.Plan) api.Plan { return api.Plan(p) }), DefaultPlan: s.DefaultPlan, NewSCIM: s.NewSCIM.String(),
 		SCIMWithoutSignIn: s.SCIMWithoutSignIn, RequestRate: s.RequestRate, ProviderPorts: s.ProviderPorts,
 		EventDays: s.EventDays, EventMegabytes: s.EventMegabytes, Version: s.Version,
 	}
@@ -33,7 +34,7 @@ func (s *Service) getSettings(ctx context.Context, _ api.At, _ api.None) (api.Se
 // with the field, KindStale when the version that was read is not the present one, KindConflict when a plan goes that
 // organizations have.
 func (s *Service) putSettings(ctx context.Context, at api.At, in api.Patch[api.Settings]) (put api.Settings, err error) {
-	asked, err := ledger.Onto(in, api.Settings{})
+	asked, err := ledger.ApplyPatch(in, api.Settings{})
 	if err != nil {
 		return put, err
 	}
@@ -70,7 +71,7 @@ func (s *Service) putSettingsOnce(ctx context.Context, at api.At, in api.Patch[a
 
 // settingsWith returns the settings with what a patch names. Where it leaves no plan there is no default one either.
 func settingsWith(old *directory.Settings, in api.Patch[api.Settings]) (*directory.Settings, error) {
-	chosen, err := ledger.Onto(in, showSettings(old))
+	chosen, err := ledger.ApplyPatch(in, showSettings(old))
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func settingsWith(old *directory.Settings, in api.Patch[api.Settings]) (*directo
 		return nil, err
 	}
 	return &directory.Settings{SettingsFields: directory.SettingsFields{
-		Plans: ledger.Each(chosen.Plans, func(p api.Plan) directory.Plan { return directory.Plan(p) }), DefaultPlan: chosen.DefaultPlan, NewSCIM: scim,
+		Plans: collections.Map(chosen.Plans, func(p api.Plan) directory.Plan { return directory.Plan(p) }), DefaultPlan: chosen.DefaultPlan, NewSCIM: scim,
 		SCIMWithoutSignIn: chosen.SCIMWithoutSignIn, RequestRate: chosen.RequestRate, ProviderPorts: chosen.ProviderPorts,
 		EventDays: chosen.EventDays, EventMegabytes: chosen.EventMegabytes,
 	}}, nil

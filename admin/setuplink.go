@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 const (
@@ -31,7 +31,7 @@ func (s *Service) createSetupLink(ctx context.Context, at api.At, in api.NewSetu
 	}
 	key := &directory.Key{Kind: directory.KeyOfGuest, KeyFields: directory.KeyFields{
 		Name: cmp.Or(strings.TrimSpace(in.Name), "Set-up link"), ReturnURL: in.ReturnURL,
-		Rights: ledger.Each(slices.Compact(slices.Sorted(slices.Values(in.Steps))), func(step string) string { return step + setsUp }),
+		Rights: collections.Map(slices.Compact(slices.Sorted(slices.Values(in.Steps))), func(step string) string { return step + setsUp }),
 	}}
 	view, secret, err := s.mintKey(ctx, at, key, in.Expires, setupLinkLife)
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *Service) createSetupLink(ctx context.Context, at api.At, in api.NewSetu
 // listSetupLinks returns an organization's set-up links, oldest first. Errors: KindNotFound.
 func (s *Service) listSetupLinks(ctx context.Context, at api.At, _ api.None) (api.SetupLinks, error) {
 	view, links, err := s.keysOf(ctx, at, func(k *directory.Key) bool { return k.Kind == directory.KeyOfGuest })
-	return api.SetupLinks{Links: ledger.Each(links, func(k *directory.Key) api.SetupLink { return s.showSetupLink(view, k) })}, err
+	return api.SetupLinks{Links: collections.Map(links, func(k *directory.Key) api.SetupLink { return s.showSetupLink(view, k) })}, err
 }
 
 // revokeSetupLink revokes a link, and signs out the browsers that it opened. Errors: KindNotFound.
@@ -53,7 +53,7 @@ func (s *Service) revokeSetupLink(ctx context.Context, at api.At, _ api.None) (a
 
 func (s *Service) showSetupLink(view *state.View, k *directory.Key) api.SetupLink {
 	return api.SetupLink{
-		ID: string(k.ID), Name: k.Name, Steps: ledger.Each(k.Rights, func(right string) string { return strings.TrimSuffix(right, setsUp) }),
+		ID: string(k.ID), Name: k.Name, Steps: collections.Map(k.Rights, func(right string) string { return strings.TrimSuffix(right, setsUp) }),
 		ReturnURL: k.ReturnURL, Maker: k.Actor, MakerLeft: s.makerLeft(view, k), Created: k.Created.UTC(), Expires: k.Expires.UTC(),
 		Opened: k.Opened.UTCOrNil(), LastUsed: k.LastUsed.UTCOrNil(),
 	}

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // sheet is a log as a file for spreadsheets, of any length.
@@ -32,7 +32,7 @@ func sheetOf[T any](name string, rows iter.Seq[T]) api.Download {
 			s.columns = append(s.columns, field)
 		}
 	}
-	s.rows = ledger.Show(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
+	s.rows = collections.MapSeq(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
 	return api.Download{Name: name, Write: s.writeCSV}
 }
 
@@ -77,7 +77,7 @@ func cellOf(v any) string {
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case []api.AuditChange:
-		return asText(strings.Join(ledger.Each(v, api.AuditChange.String), "; "))
+		return asText(strings.Join(collections.Map(v, api.AuditChange.String), "; "))
 	default: // a number, or a truth
 		return fmt.Sprint(v)
 	}

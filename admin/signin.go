@@ -6,10 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // The outcomes of a sign-in.
@@ -21,7 +22,7 @@ const (
 // listSignIns returns a page of an organization's log of sign-ins, newest first. Refusals come some seconds late, and after what was
 // written meanwhile. Rows that are pushed out between two pages are missing. Errors: KindInvalid, KindNotFound.
 func (s *Service) listSignIns(ctx context.Context, at api.At, in api.SignInQuery) (api.SignInLog, error) {
-	size, older, err := ledger.NewestFirst(in.Paging)
+	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.SignInLog{}, err
 	}
@@ -29,18 +30,18 @@ func (s *Service) listSignIns(ctx context.Context, at api.At, in api.SignInQuery
 	if err != nil {
 		return api.SignInLog{}, err
 	}
-	rest := ledger.Where(all, func(row *directory.SignIn) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := ledger.Take(rest, size, func(row *directory.SignIn) string { return directory.Pair(row.Seq, row.Ordinal) })
+	rest := collections.Filter(all, func(row *directory.SignIn) bool { return older(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.SignIn) string { return directory.Pair(row.Seq, row.Ordinal) })
 	return api.SignInLog{
 		NextPage: next, Oldest: firstOf(o.SignInsFrom(0), func(row *directory.SignIn) directory.Time { return row.At }),
-		Rows: ledger.Each(rows, func(row *directory.SignIn) api.SignInRow { return showSignIn(o, row) }),
+		Rows: collections.Map(rows, func(row *directory.SignIn) api.SignInRow { return showSignIn(o, row) }),
 	}, nil
 }
 
 // saveSignIns returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
 func (s *Service) saveSignIns(ctx context.Context, at api.At, in api.SignInQuery) (api.Download, error) {
 	o, rows, err := s.signIns(ctx, at, &in)
-	return sheetOf("sign-ins.csv", ledger.Show(rows, func(row *directory.SignIn) api.SignInRow { return showSignIn(o, row) })), err
+	return sheetOf("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow { return showSignIn(o, row) })), err
 }
 
 // signIns returns the rows that a query is about, newest first.
@@ -54,7 +55,7 @@ func (s *Service) signIns(ctx context.Context, at api.At, q *api.SignInQuery) (*
 		return nil, nil, err
 	}
 	wants := signInsWanted(q, o)
-	return o, ledger.Where(signInsOf(o, q.Outcome), func(row *directory.SignIn) bool { return then(row.At) && wants(row) }), nil
+	return o, collections.Filter(signInsOf(o, q.Outcome), func(row *directory.SignIn) bool { return then(row.At) && wants(row) }), nil
 }
 
 // firstOf is when the first of some rows was; nil: there is none.

@@ -7,10 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // The outcomes of a SCIM request.
@@ -33,7 +34,7 @@ func outcomeOf(row *directory.SyncRow) string {
 // listSyncLog returns a page of an organization's sync log, newest first. Rows that age out between two pages are missing. Errors:
 // KindInvalid, KindNotFound.
 func (s *Service) listSyncLog(ctx context.Context, at api.At, in api.SyncQuery) (api.SyncLog, error) {
-	size, older, err := ledger.NewestFirst(in.Paging)
+	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
@@ -41,11 +42,11 @@ func (s *Service) listSyncLog(ctx context.Context, at api.At, in api.SyncQuery) 
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	rest := ledger.Where(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := ledger.Take(rest, size, func(row *directory.SyncRow) string { return directory.Pair(row.Seq, row.Ordinal) })
+	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.SyncRow) string { return directory.Pair(row.Seq, row.Ordinal) })
 	counts := o.SyncCounts()
 	return api.SyncLog{
-		NextPage: next, Rows: ledger.Each(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) }),
+		NextPage: next, Rows: collections.Map(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) }),
 		Counts: api.SyncCounts{
 			Rows: counts.Rows, Failures: counts.Failures,
 			LastFailure: counts.LastFailure.UTCOrNil(), NotifiedAt: counts.NotifiedAt.UTCOrNil(), Missing: counts.Dropped.UTCOrNil(),
@@ -56,7 +57,7 @@ func (s *Service) listSyncLog(ctx context.Context, at api.At, in api.SyncQuery) 
 // saveSyncLog returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
 func (s *Service) saveSyncLog(ctx context.Context, at api.At, in api.SyncQuery) (api.Download, error) {
 	o, rows, err := s.syncRows(ctx, at, &in)
-	return sheetOf("sync-log.csv", ledger.Show(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) })), err
+	return sheetOf("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) })), err
 }
 
 // syncRows returns the rows that a query is about, newest first.
@@ -70,7 +71,7 @@ func (s *Service) syncRows(ctx context.Context, at api.At, q *api.SyncQuery) (*s
 		return nil, nil, err
 	}
 	wants := syncRowsWanted(q, o)
-	return o, ledger.Where(o.SyncLog(), func(row *directory.SyncRow) bool { return then(row.At) && wants(row) }), nil
+	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return then(row.At) && wants(row) }), nil
 }
 
 // showSyncRow returns a row without its document. Where the identity provider's connection acted, a token or client, it says so in
@@ -97,7 +98,7 @@ func showSyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 func syncRowsWanted(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
 	var about []func(*directory.SyncRow) bool
 	if q.User != "" {
-		users := ledger.Where(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
+		users := collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
 		is := rowsAbout(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) { return row.ID, []string{row.Name} })
 		about = append(about, func(row *directory.SyncRow) bool { return row.Resource == "User" && is(row) })
 	}
@@ -113,7 +114,7 @@ func syncRowsWanted(q *api.SyncQuery, o *state.Organization) func(*directory.Syn
 // syncRowsOfGroup reports which rows are about a group: by its id or name, or where none has that, by part of a name.
 func syncRowsOfGroup(o *state.Organization, asked string) func(*directory.SyncRow) bool {
 	key := directory.Fold(strings.TrimSpace(asked))
-	return ledger.Exactly(o.SyncLog(), func(row *directory.SyncRow) bool {
+	return collections.ExactOrSimilar(o.SyncLog(), func(row *directory.SyncRow) bool {
 		return row.Resource == "Group" && (string(row.ID) == asked || directory.Fold(row.Name) == key)
 	}, func(row *directory.SyncRow) bool {
 		group, isGroup := o.Group(row.ID)

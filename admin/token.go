@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -70,7 +70,7 @@ func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToke
 // listTokens returns an organization's bearer tokens, oldest first; those of OAuth clients are with their clients. Errors:
 // KindNotFound.
 func (s *Service) listTokens(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimTokens, error) {
-	return api.ScimTokens{Tokens: ledger.Each(slices.Collect(o.TokensOf(directory.TokenBearer, "")), showToken)}, nil
+	return api.ScimTokens{Tokens: collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), showToken)}, nil
 }
 
 // revokeToken removes a token of any kind; every node refuses it as soon as it has applied the command. Errors: KindNotFound.

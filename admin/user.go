@@ -9,10 +9,12 @@ import (
 
 	"domicile/admin/access"
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/text"
 )
 
@@ -58,7 +60,7 @@ func showWholeUser(at api.At, o *state.Organization, u *directory.User, groups i
 // listUsers returns a page of users of every source. Users made, renamed or deleted between two pages may be missing or,
 // renamed, come twice. Errors: KindInvalid, KindNotFound.
 func (s *Service) listUsers(ctx context.Context, at api.At, in api.UserQuery) (api.Users, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Users{}, err
 	}
@@ -78,14 +80,14 @@ func (s *Service) listUsers(ctx context.Context, at api.At, in api.UserQuery) (a
 		return api.Users{}, err
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	users, next := ledger.Take(ledger.Where(rows, func(u *directory.User) bool { return asked.passes(o, u, now) }), size, position)
+	users, next := paging.Take(collections.Filter(rows, func(u *directory.User) bool { return asked.passes(o, u, now) }), size, position)
 	return api.Users{NextPage: next, Users: usersWithRoles(at, o, users, now)}, nil
 }
 
 func usersWithRoles(at api.At, o *state.Organization, users []*directory.User, now directory.Time) []api.User {
-	return ledger.Each(users, func(u *directory.User) api.User {
+	return collections.Map(users, func(u *directory.User) api.User {
 		shown, may := showUser(at, o, u), o.Access(u, now)
-		shown.Role, shown.Roles = string(may.Role), ledger.Each(may.Roles, func(r directory.RoleID) string { return string(r) })
+		shown.Role, shown.Roles = string(may.Role), collections.Map(may.Roles, func(r directory.RoleID) string { return string(r) })
 		return shown
 	})
 }
@@ -142,7 +144,7 @@ func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) 
 		if q.named != "" {
 			rows = usersNamed(o, q.named, q.prefix)
 		}
-		return ledger.Where(rows, func(u *directory.User) bool { return u.UserNameKey > after }),
+		return collections.Filter(rows, func(u *directory.User) bool { return u.UserNameKey > after }),
 			func(u *directory.User) string { return u.UserNameKey }, nil
 	}
 	source, number := uint64(directory.SourceSCIM), uint32(0)
@@ -150,7 +152,7 @@ func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) 
 		var ok bool
 		source, number, ok = directory.ParsePair(after)
 		if !ok || source > uint64(directory.SourceJIT) || !directory.Source(source).Valid() {
-			return nil, nil, ledger.BadToken()
+			return nil, nil, paging.InvalidToken()
 		}
 	}
 	position := func(u *directory.User) string { return directory.Pair(uint64(u.Source), uint32(u.Number)) }
@@ -172,7 +174,7 @@ func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.
 		users = append(users, u)
 	}
 	slices.SortFunc(users, func(a, b *directory.User) int { return cmp.Compare(a.UserNameKey, b.UserNameKey) })
-	return ledger.Where(slices.Values(users), func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
+	return collections.Filter(slices.Values(users), func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
 }
 
 func userByReference(o *state.Organization, reference string) iter.Seq[*directory.User] {
@@ -253,7 +255,7 @@ func (s *Service) deleteGroup(ctx context.Context, at api.At, o *state.Organizat
 	group, ok := o.Group(directory.ResourceID(at.ID))
 	switch {
 	case !ok:
-		return api.None{}, ledger.None("group", at.ID)
+		return api.None{}, ledger.NotFound("group", at.ID)
 	case locked(o, group.Source):
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
 			"%s makes this group: delete it at the identity provider, or let the rules lead it nowhere", o.Record().PrincipalName())

@@ -23,7 +23,7 @@ func (s *Service) updateUser(ctx context.Context, at api.At, in api.Patch[api.Us
 		if locked(o, u.Source) {
 			return directory.Errorf(directory.KindConflict, "", "%s names this user: change it at the identity provider", o.Record().PrincipalName())
 		}
-		chosen, err := ledger.Onto(in, api.UserChange{DisplayName: u.DisplayName, Email: u.Email()})
+		chosen, err := ledger.ApplyPatch(in, api.UserChange{DisplayName: u.DisplayName, Email: u.Email()})
 		if err != nil {
 			return err
 		}

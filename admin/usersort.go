@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // maxSorted bounds the users that are looked up and sorted for a page. Where more pass, they are found by going through all in their order:
@@ -20,11 +21,11 @@ func (s *Service) sortedUsers(at api.At, o *state.Organization, q *userQuery, si
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
 	if after != "" && !ok {
-		return api.Users{}, ledger.BadToken()
+		return api.Users{}, paging.InvalidToken()
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
 	passes := func(u *directory.User) bool { return q.passes(o, u, now) }
-	rows, total := ledger.Where(o.UsersSorted(name, directory.Number(last)), passes), -1
+	rows, total := collections.Filter(o.UsersSorted(name, directory.Number(last)), passes), -1
 	if all := (userQuery{source: q.source}); *q == all {
 		total = 0
 		for source := directory.SourceSCIM; source.Valid(); source++ {
@@ -36,12 +37,12 @@ func (s *Service) sortedUsers(at api.At, o *state.Organization, q *userQuery, si
 		return api.Users{}, err
 	} else if len(few) <= maxSorted {
 		total = len(few)
-		rows = ledger.Where(slices.Values(few), func(u *directory.User) bool {
+		rows = collections.Filter(slices.Values(few), func(u *directory.User) bool {
 			return cmp.Or(strings.Compare(state.SortName(u), name), cmp.Compare(u.Number, directory.Number(last))) > 0
 		})
 	}
-	users, next := ledger.Take(rows, size, func(u *directory.User) string {
-		return state.SortName(u) + "\x00" + ledger.Number(uint32(u.Number))
+	users, next := paging.Take(rows, size, func(u *directory.User) string {
+		return state.SortName(u) + "\x00" + paging.FormatNumber(uint32(u.Number))
 	})
 	found := api.Users{NextPage: next, Users: usersWithRoles(at, o, users, now)}
 	if total >= 0 {
@@ -56,7 +57,7 @@ func (s *Service) fewUsers(o *state.Organization, q *userQuery, passes func(*dir
 	if err != nil {
 		return nil, err
 	}
-	few, _ := ledger.Take(ledger.Where(rows, passes), maxSorted+1, func(*directory.User) string { return "" })
+	few, _ := paging.Take(collections.Filter(rows, passes), maxSorted+1, func(*directory.User) string { return "" })
 	if len(few) <= maxSorted {
 		slices.SortFunc(few, func(a, b *directory.User) int {
 			return cmp.Or(strings.Compare(state.SortName(a), state.SortName(b)), cmp.Compare(a.Number, b.Number))

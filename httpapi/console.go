@@ -187,7 +187,7 @@ func (a *server) showPage(all []pages.Page, page *pages.Page) handler {
 		if made := a.made(c); strings.HasPrefix(made, digest(c.Request.URL.Path)) { // from here on, the same form is meant anew
 			a.dropCookie(c, a.cookieName(madeCookie))
 		}
-		v.Context = ledger.Reading(v.Context)
+		v.Context = ledger.WithSharedView(v.Context)
 		data, err := page.Show(v)
 		if directory.KindOf(err) == directory.KindInvalid && len(v.Query) > 0 { // nobody can search for that
 			v.Query = url.Values{}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
 	"domicile/oidc/local"
@@ -120,6 +120,6 @@ func (a *server) renewCodes(c *gin.Context, p local.Person, _ func(string) strin
 		return err
 	}
 	return a.show(c, http.StatusOK, ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Email: made.Email, Codes: ledger.Each(made.Recovery, seal.Secret.Reveal), Where: made.Where, Link: pathKeys, Action: "I have saved them",
+		Frame: a.frame("Recovery codes"), Email: made.Email, Codes: collections.Map(made.Recovery, seal.Secret.Reveal), Where: made.Where, Link: pathKeys, Action: "I have saved them",
 	})
 }

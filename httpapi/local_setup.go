@@ -6,8 +6,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/admin/ledger"
 	"domicile/httpapi/limit"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
 	"domicile/oidc/local"
@@ -100,7 +100,7 @@ func (a *server) showMade(c *gin.Context, made local.Enrolled, next string) erro
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Passkey: made.Passkey, Email: made.Email, Codes: ledger.Each(made.Recovery, seal.Secret.Reveal),
+		Frame: a.frame("Recovery codes"), Passkey: made.Passkey, Email: made.Email, Codes: collections.Map(made.Recovery, seal.Secret.Reveal),
 		Where: made.Where,
 		Link:  next, Action: "I have saved them: sign in",
 	}

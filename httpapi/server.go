@@ -16,10 +16,10 @@ import (
 
 	"domicile/admin"
 	"domicile/admin/brand"
-	"domicile/admin/ledger"
 	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
+	"domicile/internal/collections"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
 	"domicile/oidc"
@@ -115,7 +115,7 @@ func (a *server) engine() (*gin.Engine, error) {
 	engine.HandleMethodNotAllowed = true
 	engine.UseRawPath = true                          // an escaped slash in an id is part of the id, not a way to another route
 	engine.RemoteIPHeaders = []string{a.ClientHeader} // a client could send any other
-	if err := engine.SetTrustedProxies(ledger.Each(a.TrustedProxies, netip.Prefix.String)); err != nil {
+	if err := engine.SetTrustedProxies(collections.Map(a.TrustedProxies, netip.Prefix.String)); err != nil {
 		return nil, fmt.Errorf("trusted proxies: %w", err)
 	}
 	routes := a.routes()

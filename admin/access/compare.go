@@ -8,9 +8,9 @@ import (
 	"hash"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/collections"
 )
 
 // Difference is what a change of the settings changes for the people of an organization.
@@ -66,7 +66,7 @@ func Compare(before, after *state.Organization, ask Ask) Difference {
 		before: before, after: after, ask: ask, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
 	}
 	if before == after {
-		c.People = ledger.Count(before.AllUsers())
+		c.People = collections.Count(before.AllUsers())
 		return c.done()
 	}
 	c.made()

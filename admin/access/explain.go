@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/text"
 )
 
@@ -21,7 +22,7 @@ func (s *Service) Explain(ctx context.Context, at api.At, in api.AccessQuestion)
 	}
 	user, ok := o.User(directory.ResourceID(at.ID))
 	if !ok {
-		return api.AccessExplanation{}, ledger.None("user", at.ID)
+		return api.AccessExplanation{}, ledger.NotFound("user", at.ID)
 	}
 	teams := teamsCalled(o, in.Of)
 	var shown api.AccessExplanation
@@ -33,7 +34,7 @@ func (s *Service) Explain(ctx context.Context, at api.At, in api.AccessQuestion)
 	case len(teams) == 0:
 		return explainNoTeam(o, user, in.Of), nil
 	default:
-		ids := ledger.Each(teams, func(t Team) string { return string(t.ID) + " (" + nameTeam(o, &t).Source + ")" })
+		ids := collections.Map(teams, func(t Team) string { return string(t.ID) + " (" + nameTeam(o, &t).Source + ")" })
 		return shown, directory.Errorf(directory.KindInvalid, "of", "%s could be each of %d; say which by its id: %s", in.Of, len(ids), strings.Join(ids, ", "))
 	}
 	shown.UserName, shown.Outcome = user.UserName, outcome(o, user, &shown)

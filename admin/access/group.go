@@ -4,15 +4,16 @@ import (
 	"context"
 	"strings"
 
-	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // ListGroups returns a page of the groups that the identity provider sent, by name. Errors: KindInvalid, KindNotFound.
 func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) (api.Groups, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Groups{}, err
 	}
@@ -33,13 +34,13 @@ func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) 
 			}
 		}
 	}
-	rows := ledger.Where(all, func(group *directory.Group) bool {
+	rows := collections.Filter(all, func(group *directory.Group) bool {
 		return group.DisplayNameKey > key || group.DisplayNameKey == key && group.Number > directory.Number(last)
 	})
-	groups, next := ledger.Take(rows, size, func(g *directory.Group) string {
+	groups, next := paging.Take(rows, size, func(g *directory.Group) string {
 		return g.DisplayNameKey + "\x00" + directory.Pair(0, uint32(g.Number))
 	})
-	return api.Groups{NextPage: next, Total: ledger.Count(all), Groups: ledger.Each(groups, func(g *directory.Group) api.Group { return showGroup(o, g) })}, nil
+	return api.Groups{NextPage: next, Total: collections.Count(all), Groups: collections.Map(groups, func(g *directory.Group) api.Group { return showGroup(o, g) })}, nil
 }
 
 // showGroup says what a group leads to by the rules in force.

@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func showLoss(o *state.Organization, l *directory.Loss) api.Loss {
@@ -50,7 +52,7 @@ func MostlyBy(o *state.Organization, l *directory.Loss) (most *directory.Taking)
 
 // ListLosses returns a page of losses, newest first. Errors: KindInvalid, KindNotFound.
 func (s *Service) ListLosses(ctx context.Context, at api.At, in api.Paging) (api.Losses, error) {
-	size, older, err := ledger.NewestFirst(in)
+	size, older, err := paging.ParseNewestFirst(in)
 	if err != nil {
 		return api.Losses{}, err
 	}
@@ -58,9 +60,9 @@ func (s *Service) ListLosses(ctx context.Context, at api.At, in api.Paging) (api
 	if err != nil {
 		return api.Losses{}, err
 	}
-	rows := ledger.Where(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.shows(l) })
-	losses, next := ledger.Take(rows, size, func(l *directory.Loss) string { return directory.Pair(l.Seq, 0) })
-	return api.Losses{Losses: ledger.Each(losses, func(l *directory.Loss) api.Loss { return showLoss(o, l) }), NextPage: next}, nil
+	rows := collections.Filter(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.shows(l) })
+	losses, next := paging.Take(rows, size, func(l *directory.Loss) string { return directory.Pair(l.Seq, 0) })
+	return api.Losses{Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return showLoss(o, l) }), NextPage: next}, nil
 }
 
 // shows reports whether a loss is there for people: something can be restored, or still stands.
@@ -74,14 +76,14 @@ func (s *Service) loss(ctx context.Context, at api.At) (*state.Organization, *di
 	seq, err := strconv.ParseUint(at.ID, 10, 64)
 	loss, ok := o.Loss(seq)
 	if err != nil || !ok || !s.shows(loss) {
-		return nil, nil, ledger.None("loss", at.ID)
+		return nil, nil, ledger.NotFound("loss", at.ID)
 	}
 	return o, loss, nil
 }
 
 // GetLoss returns a loss with a page of those who lost something. Errors: KindInvalid, KindNotFound.
 func (s *Service) GetLoss(ctx context.Context, at api.At, in api.Paging) (api.LossWithPeople, error) {
-	size, number, err := ledger.ByNumber(in)
+	size, number, err := paging.ParseNumber(in)
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
@@ -89,8 +91,8 @@ func (s *Service) GetLoss(ctx context.Context, at api.At, in api.Paging) (api.Lo
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
-	page, next := ledger.Take(s.losers(o, loss, directory.Number(number)), size, func(p loser) string { return ledger.Number(uint32(p.user.Number)) })
-	return api.LossWithPeople{Loss: showLoss(o, loss), Steps: steps(o, loss), NextPage: next, Users: ledger.Each(page, func(p loser) api.LossOfUser {
+	page, next := paging.Take(s.losers(o, loss, directory.Number(number)), size, func(p loser) string { return paging.FormatNumber(uint32(p.user.Number)) })
+	return api.LossWithPeople{Loss: showLoss(o, loss), Steps: steps(o, loss), NextPage: next, Users: collections.Map(page, func(p loser) api.LossOfUser {
 		return showLoser(o, loss, &p)
 	})}, nil
 }
@@ -409,7 +411,7 @@ func (s *Service) EndRestoration(ctx context.Context, at api.At, in api.Restorat
 		}
 	}
 	if in.User != "" && len(ids) == 0 {
-		return api.None{}, ledger.None("restored membership of user", in.User)
+		return api.None{}, ledger.NotFound("restored membership of user", in.User)
 	}
 	for some := range slices.Chunk(ids, directory.MaxLossBatch) {
 		if _, err := s.Propose(ctx, at, &command.EndRestored{Loss: loss.Seq, Users: some}); err != nil {

@@ -5,9 +5,9 @@ import (
 	"iter"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/collections"
 )
 
 // Members iterates over the people in a team in the order of their numbers, from the first above after.
@@ -58,7 +58,7 @@ func sourcesOf(o *state.Organization, id directory.TeamID, now directory.Time) [
 	for _, group := range groupsOf(o, id) {
 		for _, members := range inGroup(o) {
 			sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] {
-				return ledger.Where(active(o, members(group.Number, n)), o.Rules().Provisions)
+				return collections.Filter(active(o, members(group.Number, n)), o.Rules().Provisions)
 			})
 		}
 	}

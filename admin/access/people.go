@@ -5,11 +5,11 @@ import (
 	"iter"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // Filter asks for people by what follows from an organization's facts.
@@ -40,7 +40,7 @@ func (f Filter) Candidates(o *state.Organization, after directory.Number, now di
 func holdersOf(o *state.Organization, role directory.RoleID) []source {
 	if role == o.Rules().DefaultRole() {
 		return []source{func(n directory.Number) iter.Seq[*directory.User] {
-			return ledger.Where(o.UsersMentioning("", n), func(u *directory.User) bool { return u.Active })
+			return collections.Filter(o.UsersMentioning("", n), func(u *directory.User) bool { return u.Active })
 		}}
 	}
 	var sources []source
@@ -56,7 +56,7 @@ func holdersOf(o *state.Organization, role directory.RoleID) []source {
 	}
 	if root, ok := o.RootUser(); ok && role == directory.RoleOwner {
 		add(func(n directory.Number) iter.Seq[directory.Number] {
-			return ledger.Where(slices.Values([]directory.Number{root.Number}), func(number directory.Number) bool { return number > n })
+			return collections.Filter(slices.Values([]directory.Number{root.Number}), func(number directory.Number) bool { return number > n })
 		})
 	}
 	add(func(n directory.Number) iter.Seq[directory.Number] {

@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // OfUser says what somebody may do and why. Errors: KindNotFound.
@@ -20,7 +21,7 @@ func (s *Service) OfUser(ctx context.Context, at api.At, _ api.None) (api.UserAc
 	}
 	user, ok := o.User(directory.ResourceID(at.ID))
 	if !ok {
-		return api.UserAccess{}, ledger.None("user", at.ID)
+		return api.UserAccess{}, ledger.NotFound("user", at.ID)
 	}
 	found := o.Access(user, s.now())
 	shown := tell(o).access(&found)
@@ -64,15 +65,15 @@ func tell(o *state.Organization) telling { return telling{o} }
 
 func (t telling) access(a *directory.Access) api.UserAccess {
 	return api.UserAccess{
-		Role: string(a.Role), Roles: ledger.Each(a.Roles, func(r directory.RoleID) string { return string(r) }), Why: t.reasons(a.Why),
-		Teams: ledger.Each(a.Teams, func(in directory.TeamAccess) api.UserInTeam {
+		Role: string(a.Role), Roles: collections.Map(a.Roles, func(r directory.RoleID) string { return string(r) }), Why: t.reasons(a.Why),
+		Teams: collections.Map(a.Teams, func(in directory.TeamAccess) api.UserInTeam {
 			return api.UserInTeam{ID: string(in.ID), Name: in.Name, Role: string(in.Role), Why: t.reasons(in.Why)}
 		}),
 	}
 }
 
 func (t telling) reasons(reasons []directory.Reason) []api.Reason {
-	return ledger.Each(reasons, func(r directory.Reason) api.Reason {
+	return collections.Map(reasons, func(r directory.Reason) api.Reason {
 		shown := api.Reason{Kind: string(r.Kind), Role: string(r.Role)}
 		if group := r.Membership.Group; group != nil {
 			shown.Group = &api.UserGroup{ID: string(group.ID), DisplayName: group.DisplayName}

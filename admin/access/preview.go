@@ -7,9 +7,11 @@ import (
 	"slices"
 
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // PreviewSettings tells what other rules would change, and changes nothing. Errors: KindInvalid with the field, KindForbidden for more than
@@ -25,7 +27,7 @@ func (s *Service) PreviewSettings(ctx context.Context, at api.At, in api.AccessT
 
 // preview makes the change on a copy of the view, and compares.
 func (s *Service) preview(at api.At, c *choice, page api.Paging) (api.AccessPreview, error) {
-	size, after, err := ledger.Bounds(page)
+	size, after, err := paging.Parse(page)
 	if err != nil {
 		return api.AccessPreview{}, err
 	}
@@ -33,7 +35,7 @@ func (s *Service) preview(at api.At, c *choice, page api.Paging) (api.AccessPrev
 	if after != "" {
 		source, number, ok := directory.ParsePair(after)
 		if !ok {
-			return api.AccessPreview{}, ledger.BadToken()
+			return api.AccessPreview{}, paging.InvalidToken()
 		}
 		ask.Source, ask.Number = directory.Source(min(source, 255)), directory.Number(number)
 	}
@@ -55,7 +57,7 @@ func (s *Service) after(at api.At, c *choice) (*state.Organization, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ledger.Find(view, at)
+	return ledger.FindOrganization(view, at)
 }
 
 // syncing is how long after a change of the identity provider's more are likely.
@@ -67,7 +69,7 @@ const maxShownTeams = 1000
 func showDifference(o *state.Organization, next *directory.Rules, d Difference, now directory.Time) api.AccessPreview {
 	shown := api.AccessPreview{
 		Digest: d.Digest, People: d.People, Gain: d.Gain, Lose: d.Lose, Warnings: warnings(o, next, &d, now),
-		Teams: ledger.Each(d.Teams[:min(len(d.Teams), maxShownTeams)], func(t TeamDifference) api.TeamChange {
+		Teams: collections.Map(d.Teams[:min(len(d.Teams), maxShownTeams)], func(t TeamDifference) api.TeamChange {
 			change := api.TeamChange{ID: string(t.ID), Name: t.Name, Gain: t.Gain, Lose: t.Lose}
 			switch {
 			case t.New:
@@ -77,7 +79,7 @@ func showDifference(o *state.Organization, next *directory.Rules, d Difference, 
 			}
 			return change
 		}),
-		Roles: ledger.Each(d.Roles, func(r RoleDifference) api.RoleChange {
+		Roles: collections.Map(d.Roles, func(r RoleDifference) api.RoleChange {
 			return api.RoleChange{Role: string(r.Role), Gain: r.Gain, Lose: r.Lose}
 		}),
 	}
@@ -90,7 +92,7 @@ func showDifference(o *state.Organization, next *directory.Rules, d Difference, 
 	}
 	if d.More {
 		last := d.Page[len(d.Page)-1].User
-		shown.NextPage = ledger.After(directory.Pair(uint64(last.Source), uint32(last.Number)))
+		shown.NextPage = paging.NextAfter(directory.Pair(uint64(last.Source), uint32(last.Number)))
 	}
 	return shown
 }

@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // GetSettings returns how groups lead to teams and roles. Errors: KindNotFound.
@@ -22,14 +23,14 @@ func (s *Service) GetSettings(_ context.Context, _ api.At, o *state.Organization
 func (s *Service) ListVersions(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.AccessVersions, error) {
 	before := slices.Clone(o.AccessBefore())
 	slices.Reverse(before)
-	return api.AccessVersions{Versions: ledger.Each(before, func(settings *directory.AccessSettings) api.Access { return showAccess(o, settings) })}, nil
+	return api.AccessVersions{Versions: collections.Map(before, func(settings *directory.AccessSettings) api.Access { return showAccess(o, settings) })}, nil
 }
 
 // PutSettings puts other rules in force, as far as they change what their preview said. Errors: as for PreviewSettings, and KindConflict, an
 // *api.Outdated, where they would change something else by now; KindStale where the version that was read is not the present one.
 func (s *Service) PutSettings(ctx context.Context, at api.At, in api.AccessChange) (shown api.Access, err error) {
 	var outdated error
-	err = ledger.UntilFresh(func() error {
+	err = ledger.RetryIfStale(func() error {
 		c, err := s.chosenAccess(ctx, at, &in.AccessFields, in.Convert)
 		if err != nil {
 			return err
@@ -112,7 +113,7 @@ func (s *Service) chosenAccess(ctx context.Context, at api.At, in *api.AccessFie
 	}
 	return &choice{view, o, &command.PutAccess{
 		ExpectVersion: names.present.Version, Settings: settings,
-		Convert: ledger.Each(convert, func(id string) directory.ResourceID { return directory.ResourceID(id) }),
+		Convert: collections.Map(convert, func(id string) directory.ResourceID { return directory.ResourceID(id) }),
 	}}, nil
 }
 
@@ -242,7 +243,7 @@ func showAccess(o *state.Organization, s *directory.AccessSettings) api.Access {
 			},
 			Manual: api.ManualAccess{
 				DefaultRole: string(cmp.Or(s.Manual.DefaultRole, directory.RoleMember)), Roles: showGroupRoles(names, s.Manual.Roles),
-				Teams: ledger.Each(s.Manual.Teams, func(m directory.GroupTeam) api.GroupTeam {
+				Teams: collections.Map(s.Manual.Teams, func(m directory.GroupTeam) api.GroupTeam {
 					team, _ := Find(o, m.Team)
 					group := names.of(m.Group)
 					return api.GroupTeam{
@@ -257,7 +258,7 @@ func showAccess(o *state.Organization, s *directory.AccessSettings) api.Access {
 }
 
 func showGroupRoles(names *groupNames, list []directory.GroupRole) []api.GroupRole {
-	return ledger.Each(list, func(m directory.GroupRole) api.GroupRole {
+	return collections.Map(list, func(m directory.GroupRole) api.GroupRole {
 		group := names.of(m.Group)
 		return api.GroupRole{Group: string(m.Group), Name: group.name, Role: string(m.Role), GroupState: group.GroupState}
 	})

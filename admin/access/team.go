@@ -5,9 +5,9 @@ import (
 	"iter"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/collections"
 )
 
 // Team is an existing team: a group makes it, or it is kept, or both.
@@ -109,7 +109,7 @@ func from(o *state.Organization, key string) iter.Seq[Team] {
 
 // keptOnly iterates over the kept teams that no group makes.
 func keptOnly(o *state.Organization, key string) iter.Seq[Team] {
-	return ledger.Show(ledger.Where(o.KeptTeamsFromName(key), func(kept *directory.Team) bool {
+	return collections.MapSeq(collections.Filter(o.KeptTeamsFromName(key), func(kept *directory.Team) bool {
 		_, made := makerOf(o, kept.ID)
 		return !made
 	}), ofKept)

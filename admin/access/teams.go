@@ -8,10 +8,12 @@ import (
 	"strings"
 
 	"domicile/admin/ledger"
+	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func (s *Service) showTeam(o *state.Organization, team *Team) api.Team {
@@ -32,7 +34,7 @@ func nameTeam(o *state.Organization, team *Team) api.Team {
 
 // ListTeams returns a page of teams, by name. Errors: KindInvalid, KindNotFound.
 func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (api.Teams, error) {
-	size, after, err := ledger.Bounds(in.Paging)
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Teams{}, err
 	}
@@ -52,9 +54,9 @@ func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (a
 			}
 		}
 	}
-	rows := ledger.Where(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
-	teams, next := ledger.Take(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
-	return api.Teams{NextPage: next, Total: ledger.Count(all), Teams: ledger.Each(teams, func(t Team) api.Team {
+	rows := collections.Filter(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
+	teams, next := paging.Take(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
+	return api.Teams{NextPage: next, Total: collections.Count(all), Teams: collections.Map(teams, func(t Team) api.Team {
 		if in.Names {
 			return nameTeam(o, &t)
 		}
@@ -87,7 +89,7 @@ func (s *Service) team(ctx context.Context, at api.At) (*state.Organization, Tea
 	}
 	team, ok := Find(o, id)
 	if !ok {
-		return nil, Team{}, ledger.None("team", at.ID)
+		return nil, Team{}, ledger.NotFound("team", at.ID)
 	}
 	return o, team, nil
 }
@@ -117,7 +119,7 @@ func (s *Service) CreateTeam(ctx context.Context, at api.At, in api.TeamFields) 
 
 // UpdateTeam renames a team. Errors: as for CreateTeam; KindForbidden where a group names it.
 func (s *Service) UpdateTeam(ctx context.Context, at api.At, in api.Patch[api.TeamFields]) (shown api.Team, err error) {
-	err = ledger.UntilFresh(func() error {
+	err = ledger.RetryIfStale(func() error {
 		_, team, err := s.team(ctx, at)
 		if err != nil {
 			return err
@@ -125,7 +127,7 @@ func (s *Service) UpdateTeam(ctx context.Context, at api.At, in api.Patch[api.Te
 		if team.Kept == nil {
 			team.Kept = new(directory.Team)
 		}
-		chosen, err := ledger.Onto(in, api.TeamFields(team.TeamFields))
+		chosen, err := ledger.ApplyPatch(in, api.TeamFields(team.TeamFields))
 		if err != nil {
 			return err
 		}
@@ -158,7 +160,7 @@ func (s *Service) DeleteTeam(ctx context.Context, at api.At, _ api.None) (api.No
 
 // ListMembers returns a page of the people in a team, and why each is there. Errors: KindInvalid, KindNotFound, KindForbidden.
 func (s *Service) ListMembers(ctx context.Context, at api.At, in api.Paging) (api.TeamMembers, error) {
-	size, number, err := ledger.ByNumber(in)
+	size, number, err := paging.ParseNumber(in)
 	if err != nil {
 		return api.TeamMembers{}, err
 	}
@@ -167,9 +169,9 @@ func (s *Service) ListMembers(ctx context.Context, at api.At, in api.Paging) (ap
 		return api.TeamMembers{}, err
 	}
 	telling := tell(o)
-	users, next := ledger.Take(Members(o, team.ID, directory.Number(number), s.now()), size,
-		func(u *directory.User) string { return ledger.Number(uint32(u.Number)) })
-	return api.TeamMembers{NextPage: next, Members: ledger.Each(users, func(u *directory.User) api.TeamMember {
+	users, next := paging.Take(Members(o, team.ID, directory.Number(number), s.now()), size,
+		func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
+	return api.TeamMembers{NextPage: next, Members: collections.Map(users, func(u *directory.User) api.TeamMember {
 		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}
 		for _, t := range o.Access(u, s.now()).Teams {
 			if t.ID == team.ID {

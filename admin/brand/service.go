@@ -42,7 +42,7 @@ func (s Service) get(ctx context.Context, at api.At, _ api.None) (api.Brand, err
 // update changes the named fields. Errors: KindInvalid with the field, KindNotFound.
 func (s Service) update(ctx context.Context, at api.At, in api.Patch[api.BrandFields]) (api.Brand, error) {
 	return s.put(ctx, at, func(present *directory.Brand) (directory.BrandFields, error) {
-		chosen, err := ledger.Onto(in, show(present).BrandFields)
+		chosen, err := ledger.ApplyPatch(in, show(present).BrandFields)
 		if err != nil {
 			return directory.BrandFields{}, err
 		}

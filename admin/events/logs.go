@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sort"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // Log rows are merged into a feed when it is read. Their positions come after all events of the same seq.
@@ -49,14 +49,14 @@ func (f *firstAfter) take(log iter.Seq[Placed]) {
 
 // takeLogs adds from an organization's logs, from a seq on.
 func (f *firstAfter) takeLogs(o *state.Organization, seq uint64) {
-	f.take(ledger.Show(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record(), placeAudit, row) }))
-	f.take(ledger.Show(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
-	f.take(ledger.Show(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+	f.take(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record(), placeAudit, row) }))
+	f.take(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+	f.take(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
 }
 
 // takeAllLogs adds from the region's own log, and from those of all organizations.
 func (f *firstAfter) takeAllLogs(view *state.View) {
-	f.take(ledger.Show(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
+	f.take(collections.MapSeq(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
 	for o := range view.Organizations() {
 		f.takeLogs(o, sinceArrival(view, o, f.after.Seq))
 	}

@@ -17,6 +17,7 @@ import (
 	"domicile/fsm/feed"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // Service is safe for concurrent use. Its errors are *directory.Error.
@@ -84,7 +85,7 @@ func (s *Service) List(ctx context.Context, at api.At, in api.EventQuery) (api.E
 		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs", "the logs want the right %s", rightLogs)
 	}
 	page, err := s.After(ctx, at, after, Want{cmp.Or(in.Size, defaultSize), in.Logs, time.Duration(in.Wait) * time.Second})
-	return api.Events{Events: ledger.Each(page.Events, func(e Placed) api.Event { return e.Event }), Next: Cursor(page.Next), More: page.More}, err
+	return api.Events{Events: collections.Map(page.Events, func(e Placed) api.Event { return e.Event }), Next: Cursor(page.Next), More: page.More}, err
 }
 
 const rightLogs = "logs:read"
@@ -161,7 +162,7 @@ func (s *Service) Snapshot(ctx context.Context, at api.At, give func(api.Event) 
 	}
 	organizations := view.Organizations()
 	if at.Organization != "" {
-		o, _ := ledger.Find(view, at)
+		o, _ := ledger.FindOrganization(view, at)
 		organizations = slices.Values([]*state.Organization{o})
 	}
 	for o := range organizations {
@@ -214,7 +215,7 @@ func feedOf(view *state.View, at api.At) (rows, error) {
 	if at.Organization == "" {
 		return view, nil
 	}
-	return ledger.Find(view, at)
+	return ledger.FindOrganization(view, at)
 }
 
 func pageOf(view *state.View, at api.At, after directory.EventPosition, want Want) (page Page, err error) {

@@ -3,9 +3,9 @@ package importer
 import (
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 const trustHint = "if the source never verifies addresses and you trust them, import with --trust-emails"
@@ -57,7 +57,7 @@ func (p *Part) mayMatch(user *directory.User, a *arrival) error {
 func (p *Part) sameRow(user *directory.User, a *arrival) bool {
 	o := p.now()
 	return a.EmailUnverified != nil && a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.OfUser, string(user.ID)) == "" &&
-		ledger.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
+		collections.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
 		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.linked(user, account) })
 }
 

@@ -1,3 +1,3 @@
-// Package ledger has what the services of the console share: finding the organization of an operation, changing it, and splitting
-// lists into pages. It never checks permissions, and keeps nothing between two pages.
+// Package ledger is the client through which the admin services use the ledger: it finds the organization of an operation, proposes
+// and previews commands, and retries after version conflicts. It never checks permissions.
 package ledger

@@ -36,12 +36,12 @@ func (l Ledger) Read(ctx context.Context, at api.At) (*state.View, *state.Organi
 	if err != nil {
 		return nil, nil, err
 	}
-	o, err := Find(view, at)
+	o, err := FindOrganization(view, at)
 	return view, o, err
 }
 
-// In makes the method of an operation from a function that gets the operation's organization.
-func In[I, O any](l Ledger, run func(context.Context, api.At, *state.Organization, I) (O, error)) api.Method[I, O] {
+// WithOrganization makes the method of an operation from a function that gets the operation's organization.
+func WithOrganization[I, O any](l Ledger, run func(context.Context, api.At, *state.Organization, I) (O, error)) api.Method[I, O] {
 	return func(ctx context.Context, at api.At, in I) (out O, err error) {
 		o, err := l.Organization(ctx, at)
 		if err != nil {
@@ -51,8 +51,8 @@ func In[I, O any](l Ledger, run func(context.Context, api.At, *state.Organizatio
 	}
 }
 
-// Find finds the organization that an operation is about.
-func Find(view *state.View, at api.At) (*state.Organization, error) {
+// FindOrganization finds the organization that an operation is about.
+func FindOrganization(view *state.View, at api.At) (*state.Organization, error) {
 	id := directory.OrganizationID(at.Organization)
 	if o, ok := view.Organization(id); ok {
 		return o, nil
@@ -60,7 +60,7 @@ func Find(view *state.View, at api.At) (*state.Organization, error) {
 	if moved := view.Move(id).Refusal(); moved != nil {
 		return nil, moved
 	}
-	return nil, NoOrganization(id)
+	return nil, OrganizationNotFound(id)
 }
 
 // Left finds an organization that has left, as far as this node knows: see state.View.Left.
@@ -126,8 +126,8 @@ func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Comma
 	return result.Err()
 }
 
-// UntilFresh retries change on a fresh view while it fails because its view was stale.
-func UntilFresh(change func() error) error {
+// RetryIfStale retries change on a fresh view while it fails because its view was stale.
+func RetryIfStale(change func() error) error {
 	var err error
 	for range maxTries {
 		if err = change(); directory.KindOf(err) != directory.KindStale {
@@ -137,9 +137,9 @@ func UntilFresh(change func() error) error {
 	return directory.Unavailable(time.Second, err, "others are changing the same thing; try again")
 }
 
-// Change is UntilFresh for a change that begins with Read.
+// Change is RetryIfStale for a change that begins with Read.
 func (l Ledger) Change(ctx context.Context, at api.At, change func(*state.View, *state.Organization) error) error {
-	return UntilFresh(func() error {
+	return RetryIfStale(func() error {
 		view, o, err := l.Read(ctx, at)
 		if err != nil {
 			return err
@@ -148,8 +148,8 @@ func (l Ledger) Change(ctx context.Context, at api.At, change func(*state.View, 
 	})
 }
 
-// Onto returns present with the members that a patch names.
-func Onto[T any](patch api.Patch[T], present T) (T, error) {
+// ApplyPatch returns present with the members that a patch names.
+func ApplyPatch[T any](patch api.Patch[T], present T) (T, error) {
 	next, err := patch.Onto(present)
 	if err != nil {
 		return next, &directory.Error{Kind: directory.KindInvalid, Detail: "the body holds a value that is not allowed", Err: err}
@@ -157,11 +157,13 @@ func Onto[T any](patch api.Patch[T], present T) (T, error) {
 	return next, nil
 }
 
-// NoOrganization says that there is no such organization, or none that the caller may know of.
-func NoOrganization(id directory.OrganizationID) error { return None("organization", string(id)) }
+// OrganizationNotFound says that there is no such organization, or none that the caller may know of.
+func OrganizationNotFound(id directory.OrganizationID) error {
+	return NotFound("organization", string(id))
+}
 
-// None returns the error for a missing resource of a kind.
-func None(what, id string) error {
+// NotFound returns the error for a missing resource of a kind.
+func NotFound(what, id string) error {
 	const most = 128 // bytes that are repeated
 	return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", what, directory.Cut(id, most))
 }

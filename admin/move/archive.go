@@ -52,7 +52,7 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 	if err != nil {
 		return nil, err
 	}
-	live, err := ledger.Find(view, at)
+	live, err := ledger.FindOrganization(view, at)
 	if err != nil {
 		return nil, err
 	}

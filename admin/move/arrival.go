@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -65,7 +65,7 @@ func (s *Service) arrive(ctx context.Context, at api.At, in api.Import) (api.Arr
 			return api.Arrival{}, err
 		}
 	}
-	done := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: ledger.Count(o.AllUsers()), Tasks: x.Tasks}
+	done := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: collections.Count(o.AllUsers()), Tasks: x.Tasks}
 	switch {
 	case x.Copy:
 		done.Outcome = "copied"

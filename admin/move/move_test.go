@@ -23,6 +23,7 @@ import (
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
 )
@@ -246,7 +247,7 @@ func TestMove_events(t *testing.T) {
 			if err != nil {
 				return err.Error(), ""
 			}
-			return strings.Join(ledger.Each(page.Events, func(e api.Event) string { return e.Type + e.MovedTo }), " "), page.Next
+			return strings.Join(collections.Map(page.Events, func(e api.Event) string { return e.Type + e.MovedTo }), " "), page.Next
 		}
 		_, before := read(one, owner, "latest")
 		one.moveTo(two)

@@ -19,7 +19,7 @@ func (s *Service) find(ctx context.Context, at api.At) (view *state.View, o *sta
 	if move, left := view.Left(at.Organization); left {
 		return view, nil, move, nil
 	}
-	o, err = ledger.Find(view, at)
+	o, err = ledger.FindOrganization(view, at)
 	return view, o, view.Move(directory.OrganizationID(at.Organization)), err
 }
 
@@ -43,7 +43,7 @@ func (s *Service) get(ctx context.Context, at api.At, _ api.None) (api.MoveStatu
 // step advances a move to a state unless it is already there, so every request is idempotent. check may refuse the move in its current
 // state.
 func (s *Service) step(ctx context.Context, at api.At, p command.StepMove, check func(*directory.Move) error) (api.MoveStatus, error) {
-	err := ledger.UntilFresh(func() error {
+	err := ledger.RetryIfStale(func() error {
 		_, _, move, err := s.find(ctx, at)
 		if err != nil {
 			return err

@@ -93,7 +93,7 @@ func (s *Service) find(ctx context.Context, at api.At) (directory.PhoneNumber, e
 	}
 	user, ok := o.User(directory.ResourceID(at.User))
 	if !ok {
-		return directory.PhoneNumber{}, ledger.None("user", at.User)
+		return directory.PhoneNumber{}, ledger.NotFound("user", at.User)
 	}
 	return o.PhoneNumber(user), nil
 }

@@ -21,7 +21,7 @@ const (
 // Delete deletes an organization. If the region keeps backups, it first stops the organization's writes and saves a copy. A copy that fails
 // does not prevent the deletion.
 func (s *Service) Delete(ctx context.Context, at api.At) error {
-	return ledger.UntilFresh(func() error {
+	return ledger.RetryIfStale(func() error {
 		view, err := s.current(ctx)
 		if err != nil {
 			return err
@@ -58,7 +58,7 @@ func (s *Service) saveCopy(ctx context.Context, at api.At, seq uint64) (string, 
 	if err != nil {
 		return "", err
 	}
-	o, err := ledger.Find(view, at)
+	o, err := ledger.FindOrganization(view, at)
 	if err != nil {
 		return "", err
 	}

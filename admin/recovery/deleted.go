@@ -34,7 +34,7 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	case exists(id) || slugExists && tombstone.Deleted == 0:
 		return nil, directory.Errorf(directory.KindInvalid, "backup", "the organization is not deleted; name a backup to restore it from")
 	case tombstone.Deleted == 0:
-		return nil, ledger.NoOrganization(id)
+		return nil, ledger.OrganizationNotFound(id)
 	case tombstone.Copy == "":
 		return nil, directory.Errorf(directory.KindConflict, "backup", "no copy was saved when the organization was deleted; name a backup to restore it from")
 	default:

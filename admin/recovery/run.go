@@ -297,7 +297,7 @@ func (r *recovery) sideOf(view *state.View) (side, error) { return r.sideOr(view
 
 // sideOr returns the organization in a view. If it is gone, it returns the fallback with the error.
 func (r *recovery) sideOr(view *state.View, fallback side) (side, error) {
-	o, err := ledger.Find(view, r.at)
+	o, err := ledger.FindOrganization(view, r.at)
 	if err != nil {
 		return fallback, err
 	}

@@ -16,6 +16,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // Service deletes organizations, and restores them from backups. It is safe for concurrent use. Its errors are *directory.Error.
@@ -59,7 +60,7 @@ func (s *Service) list(ctx context.Context, _ api.At, _ api.None) (api.Backups, 
 	if err != nil {
 		return api.Backups{}, err
 	}
-	return api.Backups{Backups: ledger.Each(found, func(b backup.Backup) api.Backup { return api.Backup{Name: b.Name, At: b.At} })}, nil
+	return api.Backups{Backups: collections.Map(found, func(b backup.Backup) api.Backup { return api.Backup{Name: b.Name, At: b.At} })}, nil
 }
 
 // found lists the backups, the newest first.
@@ -113,7 +114,7 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (si
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
 		return side{}, directory.Errorf(directory.KindNotFound, "backup", "the copy %s has expired or was removed; name a backup to restore the organization from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
-		return side{}, ledger.None("backup", from.Name)
+		return side{}, ledger.NotFound("backup", from.Name)
 	case read.err != nil:
 		return side{}, directory.Errorf(directory.KindConflict, "backup", "%s cannot be read: %s; name an older backup", from.Name, read.err)
 	}

@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -58,7 +59,7 @@ func (s *Service) report(ctx context.Context, _ api.At, _ api.None) (api.Residen
 		if !key.Expired(view.At()) {
 			r.Administrators = append(r.Administrators, api.RegionAdmin{
 				ID: string(key.ID), Name: key.Name, Rights: key.EffectiveRights(), LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
-				Organizations: ledger.Each(key.Organizations, func(id directory.OrganizationID) string { return string(id) }),
+				Organizations: collections.Map(key.Organizations, func(id directory.OrganizationID) string { return string(id) }),
 			})
 		}
 	}

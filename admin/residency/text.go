@@ -11,8 +11,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func (s *Service) save(ctx context.Context, at api.At, none api.None) (api.Download, error) {
@@ -35,15 +35,15 @@ func textOf(r *api.Residency) []byte {
 	for _, node := range r.Nodes {
 		p.node(&node)
 	}
-	p.table("Scheduled backups", ledger.Each(r.Backups, func(b api.Backup) []any { return []any{b.At, b.Name} }), "TAKEN", "FILE")
-	p.table("Keys that encrypt the data", ledger.Each(r.Keyring.Keys, func(k api.SealingKey) []any {
+	p.table("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any { return []any{b.At, b.Name} }), "TAKEN", "FILE")
+	p.table("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
 		return []any{k.ID, k.Active, k.Secrets, k.Backups}
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
-	p.table("Nodes and backups that could not be checked", ledger.Each(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
-	p.table("Who administers the region, besides those who have the operator's token", ledger.Each(r.Administrators, func(a api.RegionAdmin) []any {
+	p.table("Nodes and backups that could not be checked", collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
+	p.table("Who administers the region, besides those who have the operator's token", collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
 		return []any{a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"), cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP}
 	}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")
-	p.table("Backups and archives that people carried out or in, within the last year", ledger.Each(r.Transfers, func(t api.Transfer) []any {
+	p.table("Backups and archives that people carried out or in, within the last year", collections.Map(r.Transfers, func(t api.Transfer) []any {
 		return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
 	}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
 	p.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")
@@ -59,11 +59,11 @@ func (p *page) node(n *api.NodeReport) {
 		{"address", n.Address}, {"machine", n.Machine}, {"release", n.Version}, {"volume", n.Volume}, {"key ring", n.KeyringFrom},
 		{"takes the operator's token", n.OperatorToken},
 	})
-	p.table(n.Node+" may call", ledger.Each(n.Allowed, func(a api.Allowed) []any { return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")} }), "KIND", "GETS", "WHERE")
+	p.table(n.Node+" may call", collections.Map(n.Allowed, func(a api.Allowed) []any { return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")} }), "KIND", "GETS", "WHERE")
 	slices.SortFunc(n.Called, func(a, b api.Called) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Address, b.Address))
 	})
-	p.table(n.Node+" has called, since "+cell(n.Since), ledger.Each(n.Called, func(c api.Called) []any {
+	p.table(n.Node+" has called, since "+cell(n.Since), collections.Map(n.Called, func(c api.Called) []any {
 		return []any{c.Kind, c.Host, c.Address, c.Count, c.First, c.Last}
 	}), "KIND", "HOST", "ADDRESS", "TIMES", "FIRST", "LAST")
 }
@@ -78,7 +78,7 @@ func (p *page) table(title string, rows [][]any, headers ...any) {
 	p.WriteString(title + "\n")
 	columns := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		fmt.Fprintln(columns, "  "+strings.Join(ledger.Each(row, cell), "\t"))
+		fmt.Fprintln(columns, "  "+strings.Join(collections.Map(row, cell), "\t"))
 	}
 	_ = columns.Flush() // into memory
 	p.WriteString("\n")

@@ -10,12 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"domicile/admin/disclosure"
 	"domicile/admin/events"
 	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -77,12 +79,12 @@ func (s *Service) List(ctx context.Context, at api.At, _ api.None) (api.Webhooks
 		return api.Webhooks{}, err
 	}
 	if at.Organization != "" {
-		if _, err := ledger.Find(view, at); err != nil {
+		if _, err := ledger.FindOrganization(view, at); err != nil {
 			return api.Webhooks{}, err
 		}
 	}
 	of := view.WebhooksOf(directory.OrganizationID(at.Organization))
-	return api.Webhooks{Webhooks: ledger.Each(slices.Collect(of), show)}, nil
+	return api.Webhooks{Webhooks: collections.Map(slices.Collect(of), show)}, nil
 }
 
 // Get finds a webhook. Errors: KindNotFound.
@@ -101,7 +103,7 @@ func (s *Service) find(ctx context.Context, at api.At) (*directory.Webhook, erro
 	}
 	w, ok := view.Webhook(directory.OrganizationID(at.Organization), directory.WebhookID(at.ID))
 	if !ok {
-		return nil, ledger.None("webhook", at.ID)
+		return nil, ledger.NotFound("webhook", at.ID)
 	}
 	return w, nil
 }
@@ -135,7 +137,7 @@ func (s *Service) choose(at api.At, w *directory.Webhook, in *api.WebhookFields)
 	if w.URL != before { // another receiver has had none of them
 		listed = nil
 	}
-	if err := ledger.MayList(at, w.Attributes, listed); err != nil {
+	if err := disclosure.CheckList(at, w.Attributes, listed); err != nil {
 		return err
 	}
 	if w.WantsLogs() && !at.Has("logs:read") {
@@ -178,7 +180,7 @@ func (s *Service) put(ctx context.Context, at api.At, w *directory.Webhook, from
 
 // change changes a copy of the current record, and retries after a conflict.
 func (s *Service) change(ctx context.Context, at api.At, change func(*directory.Webhook) (*directory.EventPosition, error)) (api.Webhook, error) {
-	err := ledger.UntilFresh(func() error {
+	err := ledger.RetryIfStale(func() error {
 		present, err := s.find(ctx, at)
 		if err != nil {
 			return err
@@ -200,7 +202,7 @@ func (s *Service) change(ctx context.Context, at api.At, change func(*directory.
 // Update changes the named fields of a webhook. Errors: KindInvalid with the field, KindNotFound.
 func (s *Service) Update(ctx context.Context, at api.At, in api.Patch[api.WebhookFields]) (api.Webhook, error) {
 	return s.change(ctx, at, func(w *directory.Webhook) (*directory.EventPosition, error) {
-		chosen, err := ledger.Onto(in, api.WebhookFields(w.WebhookFields))
+		chosen, err := ledger.ApplyPatch(in, api.WebhookFields(w.WebhookFields))
 		if err != nil {
 			return nil, err
 		}

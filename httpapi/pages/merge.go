@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // merging puts what others have changed into a draft that was begun before. What both changed stays as the draft has it, and is a clash.
@@ -64,9 +64,9 @@ func several[T comparable](from, mine, now []T) []T {
 
 // bare and bareTeams leave out what answers say besides.
 func bare(rules []api.GroupRole) []api.GroupRole {
-	return ledger.Each(rules, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
+	return collections.Map(rules, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
 }
 
 func bareTeams(rules []api.GroupTeam) []api.GroupTeam {
-	return ledger.Each(rules, func(r api.GroupTeam) api.GroupTeam { return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role} })
+	return collections.Map(rules, func(r api.GroupTeam) api.GroupTeam { return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role} })
 }

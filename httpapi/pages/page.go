@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"domicile/admin"
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/ui"
 )
 
@@ -155,7 +155,7 @@ func submit[In, Out any](o api.Operation[In, Out], done Done, fields ...string) 
 }
 
 func (v *Visit) ids(fields []string) []string {
-	ids := ledger.Each(fields, v.Form.Get)
+	ids := collections.Map(fields, v.Form.Get)
 	if v.ID != "" {
 		return slices.Insert(ids, 0, v.ID)
 	}

@@ -3,9 +3,9 @@ package pages
 import (
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 var settingsPages = []Page{
@@ -32,7 +32,7 @@ func spansWith(present int64, usual ...int64) []Span {
 		usual = append(usual, present)
 		slices.Sort(usual)
 	}
-	return ledger.Each(usual, func(s int64) Span { return Span{s, s == present} })
+	return collections.Map(usual, func(s int64) Span { return Span{s, s == present} })
 }
 
 const hour, day = 3600, 24 * 3600 // seconds

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/idp"
 )
 
@@ -59,7 +59,7 @@ type emergencyAddress struct {
 }
 
 func emergencyAddresses(v *Visit, addresses []string) ([]emergencyAddress, error) {
-	all := ledger.Each(addresses, func(address string) emergencyAddress { return emergencyAddress{Email: address} })
+	all := collections.Map(addresses, func(address string) emergencyAddress { return emergencyAddress{Email: address} })
 	if len(addresses) == 0 || !api.Do.ListCredentials.May(v.Caller) {
 		return all, nil
 	}

@@ -9,13 +9,13 @@ import (
 
 type readingKey struct{}
 
-// Reading returns a context for work that runs several operations and writes nothing, as a page does. They share one confirmed view, so they
+// WithSharedView returns a context for work that runs several operations and writes nothing, as a page does. They share one confirmed view, so they
 // ask the leader once and show the same moment.
-func Reading(ctx context.Context) context.Context {
+func WithSharedView(ctx context.Context) context.Context {
 	return context.WithValue(ctx, readingKey{}, new(atomic.Pointer[state.View]))
 }
 
-// Viewer is a state.Viewer that heeds Reading.
+// Viewer is a state.Viewer that heeds WithSharedView.
 type Viewer struct{ state.Viewer }
 
 // View implements state.Viewer.

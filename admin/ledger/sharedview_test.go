@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestReading(t *testing.T) {
+func TestWithSharedView(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)
 	organizations := func(ctx context.Context) int {
 		view, err := ledger.Viewer{Viewer: l}.View(ctx, state.Confirmed())
@@ -19,7 +19,7 @@ func TestReading(t *testing.T) {
 		}
 		return view.OrganizationCount()
 	}
-	page := ledger.Reading(t.Context())
+	page := ledger.WithSharedView(t.Context())
 	l.Cut(true)
 	failed := organizations(page)
 	l.Cut(false)

@@ -1,23 +1,23 @@
-package ledger
+package disclosure
 
 import (
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
-// Gets reports whether the caller may have an attribute that is not withheld: a key only if it is on its list.
-func Gets(at api.At, name string) bool {
+// CanRead reports whether the caller may have an attribute that is not withheld: a key only if it is on its list.
+func CanRead(at api.At, name string) bool {
 	return len(at.Rights) == 0 || directory.Lists(at.Attributes, name)
 }
 
-// MayList checks a new list of attributes that the caller gives an application, key or webhook. A key cannot pass on attributes that it
+// CheckList checks a new list of attributes that the caller gives an application, key or webhook. A key cannot pass on attributes that it
 // does not get itself. Errors: KindInvalid, KindTooLarge, KindForbidden.
-func MayList(at api.At, list, before []string) error {
+func CheckList(at api.At, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err
 	}
 	for _, name := range list {
-		if !directory.Lists(before, name) && !Gets(at, name) {
+		if !directory.Lists(before, name) && !CanRead(at, name) {
 			return directory.Errorf(directory.KindForbidden, "attributes", "the key that asks does not get the attribute %s, and cannot give it", name)
 		}
 	}

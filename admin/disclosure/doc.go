@@ -1,0 +1,3 @@
+// Package disclosure checks which user attributes a caller may read, and which it may grant to an application, key or webhook.
+// It never reads attribute values.
+package disclosure

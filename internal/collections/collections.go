@@ -1,0 +1,52 @@
+package collections
+
+import "iter"
+
+// Map returns the results of calling f on each element. The result is never nil.
+func Map[From, To any](rows []From, f func(From) To) []To {
+	mapped := make([]To, len(rows))
+	for i, row := range rows {
+		mapped[i] = f(row)
+	}
+	return mapped
+}
+
+// MapSeq returns an iterator over the results of calling f on each element.
+func MapSeq[From, To any](rows iter.Seq[From], f func(From) To) iter.Seq[To] {
+	return func(yield func(To) bool) {
+		for row := range rows {
+			if !yield(f(row)) {
+				return
+			}
+		}
+	}
+}
+
+// Filter returns the rows for which keep is true.
+func Filter[T any](rows iter.Seq[T], keep func(T) bool) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for row := range rows {
+			if keep(row) && !yield(row) {
+				return
+			}
+		}
+	}
+}
+
+// Count counts rows.
+func Count[T any](rows iter.Seq[T]) (n int) {
+	for range rows {
+		n++
+	}
+	return n
+}
+
+// ExactOrSimilar returns same if a row matches it, and like otherwise: a search finds exact matches, or else similar ones.
+func ExactOrSimilar[T any](rows iter.Seq[T], same, like func(T) bool) func(T) bool {
+	for row := range rows {
+		if same(row) {
+			return same
+		}
+	}
+	return like
+}
