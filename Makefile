@@ -68,7 +68,7 @@ race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a member's entry without its lock while the member's address changes (updateLastAppended); make test runs that test.
 # The random simulation would take minutes here; its scripted tests run.
 race: ## the concurrent packages under the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
+	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
 	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint

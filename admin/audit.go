@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"domicile/admin/auditfile"
+	"domicile/admin/connection"
 	"domicile/admin/ledger"
 	"domicile/admin/paging"
 	"domicile/fsm/directory"
@@ -219,11 +220,11 @@ func nameOf(view *state.View, o *state.Organization, id string) (kind, name stri
 	if name := o.TeamName(directory.TeamID(id)); name != "" {
 		return "team", name
 	}
-	if connection, ok := o.Connection(directory.ConnectionID(id)); ok {
-		return "connection", cmp.Or(connection.Name, connection.Issuer)
+	if c, ok := o.Connection(directory.ConnectionID(id)); ok {
+		return "connection", cmp.Or(c.Name, c.Issuer)
 	}
 	if request, ok := o.ConnectionRequest(directory.ConnectionRequestID(id)); ok {
-		asked := over(o, request)
+		asked := connection.EffectiveRequest(o, request)
 		return "connection_request", cmp.Or(asked.Name, asked.Issuer)
 	}
 	if token, ok := o.Token(directory.TokenID(id)); ok {

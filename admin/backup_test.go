@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -36,22 +37,22 @@ func (b *busy) Write(p []byte) (int, error) {
 // backUp has a backup written to a receiver.
 func (h *harness) backUp(t *testing.T, to io.WriteCloser) error {
 	t.Helper()
-	return run(t, h, api.Do.GetBackup, at()).Write(t.Context(), to)
+	return apitest.Run(t, h, api.Do.GetBackup, apitest.At()).Write(t.Context(), to)
 }
 
 func TestBackup(t *testing.T) {
 	h := newHarness(t)
 	before := time.Now().Truncate(time.Second)
-	h.organization(t, "acme")
+	h.CreateOrganization(t, "acme")
 	copied := busy{try: func() error { return h.backUp(t, new(receiver)) }}
 	if err := h.backUp(t, &copied); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, copied.err, directory.KindUnavailable, "")
+	apitest.WantError(t, copied.err, directory.KindUnavailable, "")
 	if copied.Len() == 0 {
 		t.Error("the backup is empty")
 	}
-	name := run(t, h, api.Do.GetBackup, at()).Name
+	name := apitest.Run(t, h, api.Do.GetBackup, apitest.At()).Name
 	parts := regexp.MustCompile(`^us-[1-9]\d*-(\d{8}T\d{6}Z)\.backup$`).FindStringSubmatch(name)
 	if parts == nil {
 		t.Fatalf("it is called %s", name)
@@ -61,11 +62,11 @@ func TestBackup(t *testing.T) {
 	}
 
 	fault := errors.New("the disk is full")
-	h.crew.Fail(fault)
+	h.Crew.Fail(fault)
 	if err := h.backUp(t, new(receiver)); !errors.Is(err, fault) {
 		t.Errorf("answered %v", err)
 	}
-	h.crew.Fail(nil)
+	h.Crew.Fail(nil)
 	if err := h.backUp(t, new(receiver)); err != nil {
 		t.Errorf("after a failed backup: %v", err)
 	}
@@ -78,7 +79,7 @@ func TestBackup_isNoted(t *testing.T) {
 	last := func() api.LastBackup {
 		t.Helper()
 		h.reload(t)
-		return run(t, h, api.Do.GetLastBackup, at())
+		return apitest.Run(t, h, api.Do.GetLastBackup, apitest.At())
 	}
 	if got := last(); got.At != nil || !got.Late {
 		t.Errorf("before the first one: %+v", got)
@@ -95,11 +96,11 @@ func TestBackup_isNoted(t *testing.T) {
 	if got.At == nil || got.By != "operator" || got.Size != uint64(whole.Len()) || got.Seq == 0 || got.Late {
 		t.Errorf("noted as %+v, has %d bytes", got, whole.Len())
 	}
-	h.ledger.Must("", &command.NoteBackup{Began: directory.Time(got.At.Add(-time.Hour).UnixMicro()), Size: 1})
+	h.Ledger.Must("", &command.NoteBackup{Began: directory.Time(got.At.Add(-time.Hour).UnixMicro()), Size: 1})
 	if now := last(); now.Size != got.Size {
 		t.Errorf("one that began earlier took its place: %+v", now)
 	}
-	h.ledger.Advance(25 * time.Hour)
+	h.Ledger.Advance(25 * time.Hour)
 	if !last().Late {
 		t.Error("nobody is warned after a day")
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/admin/input"
 	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -40,8 +41,8 @@ func (s *Service) stepSync(step syncStep) api.Method[api.None, api.Organization]
 // reviewSync is stepSync for the operator, who may say something with it. Errors, besides those: KindInvalid with the field.
 func (s *Service) reviewSync(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
 	return func(ctx context.Context, at api.At, in api.ProvisioningReview) (api.Organization, error) {
-		note := typedNote(in.Note)
-		if err := validateNote(note, step.to == directory.SCIMOff); err != nil {
+		note := input.NormalizeNote(in.Note)
+		if err := input.ValidateNote(note, step.to == directory.SCIMOff); err != nil {
 			return api.Organization{}, err
 		}
 		return s.takeSyncStep(ctx, at, step, note)
@@ -66,14 +67,6 @@ func (s *Service) takeSyncStep(ctx context.Context, at api.At, step syncStep, no
 		return api.Organization{}, err
 	}
 	return s.getOrganization(ctx, at, api.None{})
-}
-
-// maySync checks that an organization's plan includes the SCIM that a connection request asks for.
-func maySync(view *state.View, o *state.Organization, wanted bool) error {
-	if allowed := view.Settings().Allows(o.Record().Plan); wanted && !allowed.SCIM {
-		return notInPlan("directory_sync", "SCIM", allowed.Name)
-	}
-	return nil
 }
 
 // The kinds of api.Review.

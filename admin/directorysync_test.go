@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -12,45 +13,45 @@ import (
 // An owner asks for SCIM alone, the operator reviews it, and the owner switches it on: as the plan allows, once sign-in is live.
 func TestDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	h.settle(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "business"})
-	org := h.organization(t, "acme")
-	owner, note := asOwner(org), func(text string) api.ProvisioningReview { return api.ProvisioningReview{Note: text} }
+	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "business"})
+	org := h.CreateOrganization(t, "acme")
+	owner, note := apitest.AsOwner(org), func(text string) api.ProvisioningReview { return api.ProvisioningReview{Note: text} }
 
-	refused(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
-	refused(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
-	run(t, h, api.Do.RequestDirectorySync, owner)
-	refused(t, h, api.Do.RequestDirectorySync, owner, directory.KindConflict, "scim")
-	refused(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
-	refused(t, h, api.Do.ApproveDirectorySync, owner, directory.KindForbidden, "")
-	refused(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim", change(`{"scim": "active"}`))
+	apitest.WantRefusal(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRefusal(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.Run(t, h, api.Do.RequestDirectorySync, owner)
+	apitest.WantRefusal(t, h, api.Do.RequestDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRefusal(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRefusal(t, h, api.Do.ApproveDirectorySync, owner, directory.KindForbidden, "")
+	apitest.WantRefusal(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim", apitest.OrganizationPatch(`{"scim": "active"}`))
 
-	refused(t, h, api.Do.ReturnDirectorySync, at(org), directory.KindInvalid, "note", note(" \r\n "))
-	refused(t, h, api.Do.ReturnDirectorySync, at(org), directory.KindInvalid, "note", note(strings.Repeat("x", 2001)))
-	refused(t, h, api.Do.ReturnDirectorySync, at(org), directory.KindInvalid, "note", note("a\x1b[2J"))
-	if got := run(t, h, api.Do.ReturnDirectorySync, at(org), note("Connect your provider first.")); got.SCIM != "off" || got.SCIMNote != "Connect your provider first." {
+	apitest.WantRefusal(t, h, api.Do.ReturnDirectorySync, apitest.At(org), directory.KindInvalid, "note", note(" \r\n "))
+	apitest.WantRefusal(t, h, api.Do.ReturnDirectorySync, apitest.At(org), directory.KindInvalid, "note", note(strings.Repeat("x", 2001)))
+	apitest.WantRefusal(t, h, api.Do.ReturnDirectorySync, apitest.At(org), directory.KindInvalid, "note", note("a\x1b[2J"))
+	if got := apitest.Run(t, h, api.Do.ReturnDirectorySync, apitest.At(org), note("Connect your provider first.")); got.SCIM != "off" || got.SCIMNote != "Connect your provider first." {
 		t.Fatalf("returned %+v", got)
 	}
-	run(t, h, api.Do.RequestDirectorySync, owner)
-	refused(t, h, api.Do.ApproveDirectorySync, at(org), directory.KindConflict, "scim") // nobody could sign in
-	run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
-	run(t, h, api.Do.ApproveDirectorySync, at(org))
-	if got := run(t, h, api.Do.ActivateDirectorySync, owner); got.SCIM != "active" || got.SCIMBase == "" {
+	apitest.Run(t, h, api.Do.RequestDirectorySync, owner)
+	apitest.WantRefusal(t, h, api.Do.ApproveDirectorySync, apitest.At(org), directory.KindConflict, "scim") // nobody could sign in
+	apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
+	apitest.Run(t, h, api.Do.ApproveDirectorySync, apitest.At(org))
+	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, owner); got.SCIM != "active" || got.SCIMBase == "" {
 		t.Fatalf("activated %+v", got)
 	}
-	refused(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // what is active is the operator's to switch off
+	apitest.WantRefusal(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // what is active is the operator's to switch off
 
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"scim": "off", "plan": "basic"}`))
-	refused(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
-	in := wish(issuer)
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
+	apitest.WantRefusal(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
+	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	refused(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync", saying(in))
+	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync", apitest.FullPatch(in))
 }
 
 func TestDirectorySync_oneOfManyWins(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	oneWins(t, directory.KindConflict, "scim", func(int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.RequestDirectorySync, asOwner(org), api.None{})
+	org := h.CreateOrganization(t, "acme")
+	apitest.WantOneWinner(t, directory.KindConflict, "scim", func(int) error {
+		_, err := api.Run(t.Context(), h.Service, api.Do.RequestDirectorySync, apitest.AsOwner(org), api.None{})
 		return err
 	})
 }
@@ -58,21 +59,21 @@ func TestDirectorySync_oneOfManyWins(t *testing.T) {
 // What an owner asks for with a connection is reviewed with it, and kept when the request is edited.
 func TestConnectionRequest_directorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	h.settle(t, api.Settings{Plans: []api.Plan{business, basic}, DefaultPlan: "business"})
-	org := h.organization(t, "acme")
-	in := wish(issuer)
+	h.PutSettings(t, api.Settings{Plans: []api.Plan{business, basic}, DefaultPlan: "business"})
+	org := h.CreateOrganization(t, "acme")
+	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	r := h.request(t, org, in, "submit")
+	r := h.CreateRequest(t, org, in, "submit")
 	if last := r.Changes[len(r.Changes)-1]; !r.DirectorySync || last.Field != "scim" || last.From != "off" || last.To != "approved" {
 		t.Fatalf("it would change %+v", r.Changes)
 	}
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"plan": "basic"}`))
-	refused(t, h, api.Do.ApproveConnectionRequest, at(org, r.ID), directory.KindForbidden, "directory_sync", api.ConnectionRequestApproval{
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"plan": "basic"}`))
+	apitest.WantRefusal(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), directory.KindForbidden, "directory_sync", api.ConnectionRequestApproval{
 		ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
 	})
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"plan": "business"}`))
-	h.steps(t, r, "approve", "activate")
-	if got := run(t, h, api.Do.ActivateDirectorySync, asOwner(org)); got.SCIM != "active" {
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"plan": "business"}`))
+	h.TakeSteps(t, r, "approve", "activate")
+	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, apitest.AsOwner(org)); got.SCIM != "active" {
 		t.Fatalf("activated %+v", got)
 	}
 }
@@ -80,19 +81,19 @@ func TestConnectionRequest_directorySync(t *testing.T) {
 // All that waits for the operator is in one list, page by page.
 func TestReviewRequests(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	both, neither := h.organization(t, "both"), h.organization(t, "neither")
-	alone := h.organization(t, "alone")
-	run(t, h, api.Do.RequestDirectorySync, asOwner(both))
-	run(t, h, api.Do.RequestDirectorySync, asOwner(alone))
-	in := wish(issuer)
+	both, neither := h.CreateOrganization(t, "both"), h.CreateOrganization(t, "neither")
+	alone := h.CreateOrganization(t, "alone")
+	apitest.Run(t, h, api.Do.RequestDirectorySync, apitest.AsOwner(both))
+	apitest.Run(t, h, api.Do.RequestDirectorySync, apitest.AsOwner(alone))
+	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	submitted := h.request(t, both, in, "submit")
+	submitted := h.CreateRequest(t, both, in, "submit")
 	in.ClientID, in.Domains, in.BreakGlass = "draft", nil, nil
-	h.request(t, neither, in)
+	h.CreateRequest(t, neither, in)
 	for _, size := range []int{1, 2, 100} {
 		found := make(map[string]api.Review)
-		turn(size, func(p api.Paging) api.NextPage {
-			page := run(t, h, api.Do.ReviewRequests, at(), p)
+		apitest.EachPage(size, func(p api.Paging) api.NextPage {
+			page := apitest.Run(t, h, api.Do.ReviewRequests, apitest.At(), p)
 			for _, r := range page.Reviews {
 				found[r.Organization.Slug+" "+r.Kind+" "+r.ID] = r
 			}
@@ -105,5 +106,5 @@ func TestReviewRequests(t *testing.T) {
 			t.Fatalf("pages of %d: %+v", size, found)
 		}
 	}
-	refused(t, h, api.Do.ReviewRequests, at(), directory.KindInvalid, "page_token", api.Paging{PageToken: "x"})
+	apitest.WantRefusal(t, h, api.Do.ReviewRequests, apitest.At(), directory.KindInvalid, "page_token", api.Paging{PageToken: "x"})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/internal/api"
 )
 
@@ -15,7 +16,7 @@ import (
 // field that was forgotten on the way fails here, and so does one without a value in these samples.
 func TestFields_areKept(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	h.settle(t, api.Settings{Plans: []api.Plan{business}})
+	h.PutSettings(t, api.Settings{Plans: []api.Plan{business}})
 	app := api.ApplicationFields{
 		Name: "Billing", RedirectURIs: []string{"https://billing.example/callback"}, LogoutURIs: []string{"https://billing.example/"},
 		BackChannelURI: "https://billing.example/logout", InitiateURI: "https://billing.example/login", Default: true, Description: "Invoices",
@@ -28,29 +29,29 @@ func TestFields_areKept(t *testing.T) {
 		BreakGlass: []string{"it@acme.example"}, Phone: api.PhonePolicy{MayChange: true, MustConfirm: true}, Suspended: true,
 		ReferenceID: "42", Withheld: []string{"manager"},
 	}
-	id := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
-	expires := h.ledger.Now().AddDate(1, 0, 0).UTC().Truncate(time.Microsecond)
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
+	expires := h.Ledger.Now().AddDate(1, 0, 0).UTC().Truncate(time.Microsecond)
 	registration := api.Registration{
 		Name:   "Headquarters",
 		Issuer: issuer.URL, ClientID: "domicile", SecretExpires: &expires, AuthMethod: "client_secret_post", Scopes: []string{"groups"},
 		ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"}, SharedRedirect: true, JustInTime: true, Authoritative: true,
 	}
-	connection := run(t, h, api.Do.CreateConnection, at(id), api.NewConnection{
+	connection := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(id), api.NewConnection{
 		Registration: registration, ClientSecret: "hush", Domains: org.Domains, TrustSharedCallback: true,
 	})
-	application := run(t, h, api.Do.CreateApplication, at(), api.NewApplication{ApplicationFields: app})
+	application := apitest.Run(t, h, api.Do.CreateApplication, apitest.At(), api.NewApplication{ApplicationFields: app})
 	role := api.RoleFields{Name: "Billing", Description: "Sees invoices"}
-	run(t, h, api.Do.CreateRole, at(), api.NewRole{ID: "billing", RoleFields: role})
+	apitest.Run(t, h, api.Do.CreateRole, apitest.At(), api.NewRole{ID: "billing", RoleFields: role})
 	team := api.TeamFields{Name: "Payments"}
-	teamID := run(t, h, api.Do.CreateTeam, at(id), team).ID
+	teamID := apitest.Run(t, h, api.Do.CreateTeam, apitest.At(id), team).ID
 
 	h.reload(t)
 	for name, pair := range map[string][2]any{
-		"application":  {app, run(t, h, api.Do.GetApplication, at("", application.ID)).ApplicationFields},
-		"role":         {role, run(t, h, api.Do.GetRole, at("", "billing")).RoleFields},
-		"organization": {org, run(t, h, api.Do.GetOrganization, at(id)).OrganizationFields},
-		"team":         {team, run(t, h, api.Do.GetTeam, at(id, teamID)).TeamFields},
-		"connection":   {registration, run(t, h, api.Do.GetConnection, at(id, connection.ID)).Registration},
+		"application":  {app, apitest.Run(t, h, api.Do.GetApplication, apitest.At("", application.ID)).ApplicationFields},
+		"role":         {role, apitest.Run(t, h, api.Do.GetRole, apitest.At("", "billing")).RoleFields},
+		"organization": {org, apitest.Run(t, h, api.Do.GetOrganization, apitest.At(id)).OrganizationFields},
+		"team":         {team, apitest.Run(t, h, api.Do.GetTeam, apitest.At(id, teamID)).TeamFields},
+		"connection":   {registration, apitest.Run(t, h, api.Do.GetConnection, apitest.At(id, connection.ID)).Registration},
 	} {
 		sample, kept := reflect.ValueOf(pair[0]), reflect.ValueOf(pair[1])
 		for i := range sample.NumField() {
@@ -69,10 +70,10 @@ func TestFields_areKept(t *testing.T) {
 func (h *harness) reload(t *testing.T) {
 	t.Helper()
 	var snapshot bytes.Buffer
-	if err := h.ledger.FSM.View().Snapshot(&snapshot); err != nil {
+	if err := h.Ledger.FSM.View().Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	if err := h.ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -9,7 +9,9 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
+	"domicile/admin/connection"
 	"domicile/admin/importer"
+	"domicile/admin/input"
 	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -100,8 +102,8 @@ func (s *Service) importOrganization(ctx context.Context, at api.At, in *api.Imp
 // ownableDomains leaves out the domains of public mail services, with a note. An imported domain counts as verified.
 func ownableDomains(domains []string, row *api.ImportOutcome) []string {
 	return slices.DeleteFunc(slices.Clone(domains), func(domain string) bool {
-		own, _ := publicsuffix.EffectiveTLDPlusOne(foldDomain(domain))
-		public := slices.Contains(freeMail, own)
+		own, _ := publicsuffix.EffectiveTLDPlusOne(input.FoldDomain(domain))
+		public := connection.IsFreeMail(own)
 		if public {
 			row.Notes = append(row.Notes, "without the domain "+domain+": it belongs to a mail service that is open to everybody")
 		}
@@ -121,7 +123,7 @@ func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewCon
 	if err != nil {
 		return err
 	}
-	if there, ok := importer.Connection(o, authorityOf(in.Issuer), in.ClientID); ok {
+	if there, ok := importer.Connection(o, connection.AuthorityOf(in.Issuer), in.ClientID); ok {
 		row.ID = string(there.ID)
 		return nil
 	}
@@ -134,7 +136,7 @@ func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewCon
 		row.Notes = append(row.Notes, "just_in_time is off: none of the connection's domains was imported")
 	}
 	in.Domains = domains
-	made, err := s.putConnection(ctx, at, in)
+	made, err := s.connections.Put(ctx, at, in)
 	row.Outcome, row.ID = api.ImportCreated, made.ID
 	row.Notes = append(row.Notes, "it has a new redirect URI, which must be registered at the provider: see domicile connection get")
 	return err

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -15,7 +16,7 @@ import (
 // events returns what the audit log has for a query, newest first.
 func (h *harness) events(t *testing.T, org string, q api.AuditQuery) (events []string) {
 	t.Helper()
-	for _, row := range run(t, h, api.Do.ListAudit, at(org), q).Rows {
+	for _, row := range apitest.Run(t, h, api.Do.ListAudit, apitest.At(org), q).Rows {
 		events = append(events, row.Event)
 	}
 	return events
@@ -24,12 +25,12 @@ func (h *harness) events(t *testing.T, org string, q api.AuditQuery) (events []s
 // Who did what to whom is found by day, by any name of a person, and by what happened; also people who are gone, or were never let in.
 func TestField_console13_search(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	h.ledger.Stop(time.Date(2030, 1, 30, 12, 0, 0, 0, time.UTC))
-	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann.lee@acme.example", DisplayName: "Ann Lee"})
-	h.ledger.Advance(24 * time.Hour)
-	run(t, h, api.Do.DeleteUser, at(org, ann.ID), api.UserDeletion{})
-	h.ledger.Must(directory.OrganizationID(org), &command.RecordRefusals{Rows: []directory.SignIn{
+	org := h.CreateOrganization(t, "acme")
+	h.Ledger.Stop(time.Date(2030, 1, 30, 12, 0, 0, 0, time.UTC))
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann.lee@acme.example", DisplayName: "Ann Lee"})
+	h.Ledger.Advance(24 * time.Hour)
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, ann.ID), api.UserDeletion{})
+	h.Ledger.Must(directory.OrganizationID(org), &command.RecordRefusals{Rows: []directory.SignIn{
 		{Way: directory.WayProvider, Reason: "not_provisioned", Reference: "4F2A9C01", Email: "eve@acme.example"},
 	}})
 	for name, c := range map[string]struct {
@@ -55,15 +56,15 @@ func TestField_console13_search(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	refused(t, h, api.Do.ListAudit, at(org), directory.KindInvalid, "since", api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
-	refused(t, h, api.Do.ListSyncLog, at(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
+	apitest.WantRefusal(t, h, api.Do.ListAudit, apitest.At(org), directory.KindInvalid, "since", api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
+	apitest.WantRefusal(t, h, api.Do.ListSyncLog, apitest.At(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
 	for _, asked := range []string{"EVE@acme.example", "eve"} {
-		if rows := run(t, h, api.Do.ListSignIns, at(org), api.SignInQuery{User: asked}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
+		if rows := apitest.Run(t, h, api.Do.ListSignIns, apitest.At(org), api.SignInQuery{User: asked}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
 			t.Errorf("%s finds %+v", asked, rows)
 		}
 	}
 	for asked, want := range map[string]int{"ann lee": 2, "ann.lee@acme.example": 2, "eve": 0} {
-		if rows := run(t, h, api.Do.ListSyncLog, at(org), api.SyncQuery{User: asked}).Rows; len(rows) != want {
+		if rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org), api.SyncQuery{User: asked}).Rows; len(rows) != want {
 			t.Errorf("the sync log has %d rows about %s, want %d", len(rows), asked, want)
 		}
 	}
@@ -72,17 +73,17 @@ func TestField_console13_search(t *testing.T) {
 // What was searched is a file in which every text is a text for a spreadsheet, and the same text again for a program.
 func TestField_console12_file(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	names := []string{"=1+1", "+49", "-x", "@SUM(A1)", "'quoted'", "a \"b\", c", "007", "12E45", "Ann", "＝1"}
 	var rows []directory.SyncRow
 	for _, name := range names {
 		rows = append(rows, directory.SyncRow{Resource: "User", Name: name, Status: 409, Detail: "line\r\nbreak"})
 	}
 	for range 40 { // more than a page of the API
-		h.ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
+		h.Ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
 	}
 	var file receiver
-	if err := run(t, h, api.Do.SaveSyncLog, at(org), api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
+	if err := apitest.Run(t, h, api.Do.SaveSyncLog, apitest.At(org), api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
 		t.Fatal(err)
 	}
 	text, marked := strings.CutPrefix(file.String(), "\ufeff")

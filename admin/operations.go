@@ -4,14 +4,13 @@ import (
 	"slices"
 
 	"domicile/admin/ledger"
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
 // Operations lists those of the API that the console and its parts run, each with its method.
 func (s *Service) Operations() []api.Bound {
 	do := api.Do
-	return slices.Concat(s.access.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Bound{
+	return slices.Concat(s.access.Operations(), s.connections.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Bound{
 		api.Bind(do.GetSettings, s.getSettings), api.Bind(do.PutSettings, s.putSettings), api.Bind(do.ListMembers, s.listMembers), api.Bind(do.RemoveMember, s.removeMember),
 		api.Bind(do.AllowMember, s.allowMember), api.Bind(do.KeepMember, s.keepMember),
 		api.Bind(do.TransferLeader, s.transferLeader), api.Bind(do.GetQuiet, s.getQuiet), api.Bind(do.EndQuiet, s.endQuiet),
@@ -40,26 +39,13 @@ func (s *Service) Operations() []api.Bound {
 		api.Bind(do.ListAttributes, s.listAttributes), api.Bind(do.ListUserAttributes, ledger.WithOrganization(s.Ledger, s.listUserAttributes)), api.Bind(do.PutReferenceIds, s.putReferenceIDs),
 		api.Bind(do.ListCredentials, s.listCredentials), api.Bind(do.DeleteCredentials, s.deleteCredentials),
 		api.Bind(do.DeleteGroup, ledger.WithOrganization(s.Ledger, s.deleteGroup)), api.Bind(do.ListRolesToGive, s.listRoles),
-		api.Bind(do.ListSignIns, s.listSignIns), api.Bind(do.PreviewSignIn, s.previewSignIn), api.Bind(do.SaveSignIns, s.saveSignIns), api.Bind(do.ListSessions, s.listSessions),
+		api.Bind(do.ListSignIns, s.listSignIns), api.Bind(do.SaveSignIns, s.saveSignIns), api.Bind(do.ListSessions, s.listSessions),
 		api.Bind(do.EndAllSessions, s.endAllSessions), api.Bind(do.EndSession, s.endSession), api.Bind(do.EndUserSessions, ledger.WithOrganization(s.Ledger, s.endUserSessions)),
 		api.Bind(do.ListLinks, s.listLinks), api.Bind(do.ListUserLinks, s.listUserLinks), api.Bind(do.DeleteLinks, s.deleteLinks), api.Bind(do.DeleteLink, s.deleteLink),
-		api.Bind(do.CreateConnection, s.putConnection), api.Bind(do.ListConnections, ledger.WithOrganization(s.Ledger, s.listConnections)), api.Bind(do.GetConnection, s.getConnection),
-		api.Bind(do.ReplaceConnection, s.putConnection), api.Bind(do.DeleteConnection, s.deleteConnection), api.Bind(do.EnableConnection, s.switchConnection(true)),
-		api.Bind(do.DisableConnection, s.switchConnection(false)), api.Bind(do.RotateSecret, s.rotateSecret), api.Bind(do.DropPreviousSecret, s.dropPreviousSecret),
-		api.Bind(do.StopRequiringSSO, s.stopRequiringSSO), api.Bind(do.PinAlgorithm, s.pinAlgorithm), api.Bind(do.ListProviders, s.listProviders),
-		api.Bind(do.CreateConnectionRequest, s.createConnectionRequest), api.Bind(do.ListConnectionRequests, ledger.WithOrganization(s.Ledger, s.listConnectionRequests)),
-		api.Bind(do.GetConnectionRequest, s.getConnectionRequest), api.Bind(do.EditConnectionRequest, s.editConnectionRequest),
-		api.Bind(do.DeleteConnectionRequest, s.deleteConnectionRequest), api.Bind(do.GetConnectionSetup, ledger.WithOrganization(s.Ledger, s.getConnectionSetup)),
-		api.Bind(do.CheckConnectionRequest, ledger.WithOrganization(s.Ledger, s.checkConnectionRequest)), api.Bind(do.SubmitConnectionRequest, s.stepConnectionRequest(directory.StepSubmit)),
-		api.Bind(do.WithdrawConnectionRequest, s.stepConnectionRequest(directory.StepWithdraw)), api.Bind(do.ReturnConnectionRequest, s.stepConnectionRequest(directory.StepReturn)),
-		api.Bind(do.ApproveConnectionRequest, s.approveConnectionRequest), api.Bind(do.ActivateConnectionRequest, s.stepConnectionRequest(directory.StepActivate)),
-		api.Bind(do.DisableConnectionRequest, s.stepConnectionRequest(directory.StepDisable)), api.Bind(do.EnableConnectionRequest, s.stepConnectionRequest(directory.StepEnable)),
-		api.Bind(do.ReviewConnectionRequests, s.reviewConnectionRequests),
+		api.Bind(do.StopRequiringSSO, s.stopRequiringSSO),
 		api.Bind(do.ReviewRequests, s.reviewRequests), api.Bind(do.RequestDirectorySync, s.stepSync(syncRequest)),
 		api.Bind(do.WithdrawDirectorySync, s.stepSync(syncWithdraw)), api.Bind(do.ReturnDirectorySync, s.reviewSync(syncReturn)),
 		api.Bind(do.ApproveDirectorySync, s.reviewSync(syncApprove)), api.Bind(do.ActivateDirectorySync, s.stepSync(syncActivate)),
-		api.Bind(do.ClaimDomain, s.claimDomain), api.Bind(do.ListDomains, ledger.WithOrganization(s.Ledger, s.listDomains)), api.Bind(do.GetDomain, s.getDomain), api.Bind(do.DeleteDomain, s.deleteDomain),
-		api.Bind(do.VerifyDomain, ledger.WithOrganization(s.Ledger, s.verifyDomain)), api.Bind(do.LookUpDomain, s.lookUpDomain),
 		api.Bind(do.ImportPart, s.importPart),
 	})
 }

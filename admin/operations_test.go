@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -54,7 +55,7 @@ func TestOperations(t *testing.T) {
 			refused := func(at api.At, kind directory.Kind) {
 				t.Helper()
 				_, err := h.Bound(o, at)
-				wantError(t, err, kind, "")
+				apitest.WantError(t, err, kind, "")
 			}
 			refused(api.At{}, directory.KindNotFound)
 			for other := range api.Operator {

@@ -3,6 +3,7 @@ package admin_test
 import (
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -11,19 +12,19 @@ func TestMembers(t *testing.T) {
 	h := newHarness(t)
 	leads := func(want string) {
 		t.Helper()
-		for _, member := range run(t, h, api.Do.ListMembers, at()).Members {
+		for _, member := range apitest.Run(t, h, api.Do.ListMembers, apitest.At()).Members {
 			if member.Leader != (member.Node == want) {
 				t.Fatalf("%s leads: %t", member.Node, member.Leader)
 			}
 		}
 	}
 	leads("us-1")
-	run(t, h, api.Do.TransferLeader, at())
+	apitest.Run(t, h, api.Do.TransferLeader, apitest.At())
 	leads("us-2")
-	run(t, h, api.Do.TransferLeader, at(), api.Successor{To: new("us-1")})
+	apitest.Run(t, h, api.Do.TransferLeader, apitest.At(), api.Successor{To: new("us-1")})
 	leads("us-1")
-	refused(t, h, api.Do.TransferLeader, at(), directory.KindInvalid, "to", api.Successor{To: new("")})
-	refused(t, h, api.Do.RemoveMember, at("", "us-9"), directory.KindNotFound, "")
-	run(t, h, api.Do.RemoveMember, at("", "us-1"))
-	refused(t, h, api.Do.RemoveMember, at("", "us-2"), directory.KindConflict, "")
+	apitest.WantRefusal(t, h, api.Do.TransferLeader, apitest.At(), directory.KindInvalid, "to", api.Successor{To: new("")})
+	apitest.WantRefusal(t, h, api.Do.RemoveMember, apitest.At("", "us-9"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.RemoveMember, apitest.At("", "us-1"))
+	apitest.WantRefusal(t, h, api.Do.RemoveMember, apitest.At("", "us-2"), directory.KindConflict, "")
 }

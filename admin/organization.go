@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/idna"
-
+	"domicile/admin/connection"
+	"domicile/admin/input"
 	"domicile/admin/ledger"
 	"domicile/admin/paging"
 	"domicile/fsm/command"
@@ -46,7 +46,7 @@ func (s *Service) showOrganization(org *directory.Organization) api.Organization
 
 func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 	fields := api.OrganizationFields{
-		Profile: string(org.Profile), SCIM: org.SCIM.String(), TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Phone: showPhone(org.Phone),
+		Profile: string(org.Profile), SCIM: org.SCIM.String(), TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Phone: input.PhonePolicyToAPI(org.Phone),
 		SignIn: api.SignInPolicy{
 			SessionLifetime: seconds(org.SignIn.SessionLifetime), SessionIdle: seconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
 		},
@@ -64,15 +64,15 @@ func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 // chooseForOrganization gives an organization the chosen fields; the slices of the record that it came from are never written.
 func chooseForOrganization(org *directory.Organization, in *api.OrganizationFields) (err error) {
 	copyAlike(&org.OrganizationFields, in)
-	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, foldDomain)
+	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, input.FoldDomain)
 	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
 	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
 		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
 	}
-	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass, foldAddress), phoneOf(in.Phone), ""
+	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass, input.FoldAddress), input.PhonePolicy(in.Phone), ""
 	if in.Root != nil {
-		org.RootEmail = foldAddress(in.Root.Email)
+		org.RootEmail = input.FoldAddress(in.Root.Email)
 	}
 	if in.SCIM != "" {
 		if org.SCIM, err = directory.ParseProvisioningState(in.SCIM); err != nil {
@@ -92,14 +92,6 @@ func copyAlike[To, From any](to *To, from *From) {
 			same.Set(value)
 		}
 	}
-}
-
-func showPhone(p directory.PhonePolicy) api.PhonePolicy {
-	return api.PhonePolicy{MayChange: p.MayChange, MustConfirm: p.MustConfirm}
-}
-
-func phoneOf(p api.PhonePolicy) directory.PhonePolicy {
-	return directory.PhonePolicy{MayChange: p.MayChange, MustConfirm: p.MustConfirm}
 }
 
 // seconds returns a span of ledger time as the API counts it; microseconds returns one of the API as the ledger does.
@@ -222,7 +214,7 @@ func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patc
 				return err
 			}
 		}
-		if org.SignIn.RequireSSO && !required && at.Authority != api.Operator && o.Federated() && lastThroughProvider(o) == 0 {
+		if org.SignIn.RequireSSO && !required && at.Authority != api.Operator && o.Federated() && connection.LastSignIn(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
 				"nobody has signed in through the identity provider yet: try that first, or people would be locked out")
 		}
@@ -298,22 +290,27 @@ func validateOrganization(org *directory.Organization) error {
 	return org.Validate()
 }
 
-func foldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
-
-// foldDomain leaves letters beyond ASCII alone: a look-alike must be refused, not corrected.
-func foldDomain(domain string) string {
-	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
+// stopRequiringSSO lets invited people of an organization sign in without its identity provider again. Errors: KindNotFound.
+func (s *Service) stopRequiringSSO(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
+	at.Authority = api.Owner // as which an emergency address does this one thing
+	return s.changeOrganization(ctx, at, `{"sign_in":{"require_sso":false}}`)
 }
 
-// asciiDomain returns the ASCII form of a domain that is written as it is spoken (IDNA), such as bücher.example. One whose letters only look
-// like ASCII comes back as it was.
-func asciiDomain(name string) string {
-	ascii, err := idna.Lookup.ToASCII(name)
-	labels := strings.Split(ascii, ".")
-	for i, label := range strings.Split(name, ".") {
-		if err != nil || i >= len(labels) || label != labels[i] && !strings.HasPrefix(labels[i], "xn--") {
-			return name
-		}
+func (s *Service) changeOrganization(ctx context.Context, at api.At, document string) (api.Organization, error) {
+	var patch api.Patch[api.OrganizationChange]
+	if err := patch.UnmarshalJSON([]byte(document)); err != nil {
+		return api.Organization{}, err
 	}
-	return ascii
+	return s.updateOrganization(ctx, at, patch)
+}
+
+// changeOrganizationIn is changeOrganization on another ledger, such as the temporary copy that a preview uses.
+func (s *Service) changeOrganizationIn(ctx context.Context, l ledger.Ledger, at api.At, document string) (api.Organization, error) {
+	deps := s.deps
+	deps.Proposer, deps.Viewer = l.Proposer, l.Viewer
+	other, err := New(deps)
+	if err != nil {
+		return api.Organization{}, err
+	}
+	return other.changeOrganization(ctx, at, document)
 }

@@ -1,29 +1,20 @@
 package admin_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
-// change names the members of an organization that a JSON text has.
-func change(text string) (patch api.Patch[api.OrganizationChange]) {
-	if err := json.Unmarshal([]byte(text), &patch); err != nil {
-		panic(err)
-	}
-	return patch
-}
-
 func TestCreateOrganization(t *testing.T) {
 	h := newHarness(t)
-	org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "  Acme Inc. ", Domains: []string{"Acme.Example", "acme.test"}, Root: &api.Root{Email: " Root@Acme.Example "},
 	}})
 	if org.Name != "Acme Inc." || !slices.Equal(org.Domains, []string{"acme.example", "acme.test"}) ||
@@ -33,7 +24,7 @@ func TestCreateOrganization(t *testing.T) {
 	if org.Created.Unix() == 0 || org.Modified != org.Created {
 		t.Fatalf("no stamp: %+v", org)
 	}
-	if got := run(t, h, api.Do.GetOrganization, at(org.ID)); got.Slug != "acme" || got.Created != org.Created {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org.ID)); got.Slug != "acme" || got.Created != org.Created {
 		t.Fatalf("got %+v", got)
 	}
 }
@@ -41,7 +32,7 @@ func TestCreateOrganization(t *testing.T) {
 func TestCreateOrganization_refusals(t *testing.T) {
 	type chosen = api.OrganizationFields
 	h := newHarness(t)
-	run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{
+	apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{
 		Slug: "taken", OrganizationFields: chosen{Name: "x", Domains: []string{"taken.example"}},
 	})
 	for name, test := range map[string]struct {
@@ -66,45 +57,23 @@ func TestCreateOrganization_refusals(t *testing.T) {
 		"domain taken":    {"a", chosen{Name: "x", Domains: []string{"TAKEN.example"}}, directory.KindConflict, "domains"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refused(t, h, api.Do.CreateOrganization, at(), test.kind, test.field, api.NewOrganization{Slug: test.slug, OrganizationFields: test.in})
+			apitest.WantRefusal(t, h, api.Do.CreateOrganization, apitest.At(), test.kind, test.field, api.NewOrganization{Slug: test.slug, OrganizationFields: test.in})
 		})
-	}
-}
-
-// oneWins does something many times at once: one may win, and the others are refused.
-func oneWins(t *testing.T, kind directory.Kind, field string, do func(i int) error) {
-	t.Helper()
-	errs := make([]error, 12)
-	var group sync.WaitGroup
-	for i := range errs {
-		group.Go(func() { errs[i] = do(i) })
-	}
-	group.Wait()
-	won := 0
-	for _, err := range errs {
-		if err == nil {
-			won++
-			continue
-		}
-		wantError(t, err, kind, field)
-	}
-	if won != 1 {
-		t.Fatalf("%d of %d won", won, len(errs))
 	}
 }
 
 func TestCreateOrganization_oneOfManyWins(t *testing.T) {
 	h := newHarness(t)
 	acme := api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}
-	oneWins(t, directory.KindConflict, "slug", func(int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.CreateOrganization, at(), acme)
+	apitest.WantOneWinner(t, directory.KindConflict, "slug", func(int) error {
+		_, err := api.Run(t.Context(), h.Service, api.Do.CreateOrganization, apitest.At(), acme)
 		return err
 	})
 }
 
 func TestUpdateOrganization_changesWhatIsGiven(t *testing.T) {
 	h := newHarness(t)
-	org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
 	}})
 	for _, step := range []struct{ change, want string }{
@@ -114,8 +83,8 @@ func TestUpdateOrganization_changesWhatIsGiven(t *testing.T) {
 		{`{"root": {"email": ""}}`, "Acme 2 [acme.example] {} strict"},
 		{`{"domains": []}`, "Acme 2 [] {} strict"},
 	} {
-		run(t, h, api.Do.UpdateOrganization, at(org.ID), change(step.change))
-		got := run(t, h, api.Do.GetOrganization, at(org.ID))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org.ID), apitest.OrganizationPatch(step.change))
+		got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org.ID))
 		if got.Root == nil {
 			got.Root = new(api.Root)
 		}
@@ -123,18 +92,18 @@ func TestUpdateOrganization_changesWhatIsGiven(t *testing.T) {
 			t.Fatalf("got %q, want %q", text, step.want)
 		}
 	}
-	refused(t, h, api.Do.UpdateOrganization, at("unknown"), directory.KindNotFound, "", change(`{"name": "Acme 2"}`))
+	apitest.WantRefusal(t, h, api.Do.UpdateOrganization, apitest.At("unknown"), directory.KindNotFound, "", apitest.OrganizationPatch(`{"name": "Acme 2"}`))
 }
 
 func TestUpdateOrganization_losesNothingToOthers(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	h.meanwhile(command.KindUpdateOrganization, func() error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, at(org), change(`{"scim_profile": "entra"}`))
+		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"scim_profile": "entra"}`))
 		return err
 	})
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"name": "Acme 2"}`))
-	if got := run(t, h, api.Do.GetOrganization, at(org)); got.Name != "Acme 2" || got.Profile != "entra" {
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"name": "Acme 2"}`))
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); got.Name != "Acme 2" || got.Profile != "entra" {
 		t.Fatalf("got %+v", got)
 	}
 }
@@ -142,17 +111,17 @@ func TestUpdateOrganization_losesNothingToOthers(t *testing.T) {
 // Of its organization an owner changes what is the owner's to choose, and nothing beside it.
 func TestUpdateOrganization_byOwner(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	mine := `{"name": "Acme 2", "sign_in": {"require_sso": true}, "break_glass": [], "phone": {"may_change": true}}`
-	if got := run(t, h, api.Do.UpdateOrganization, asOwner(org), change(mine)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
+	if got := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), apitest.OrganizationPatch(mine)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
 		t.Fatalf("got %+v", got)
 	}
 	for text, field := range map[string]string{
 		`{"plan": ""}`: "plan", `{"name": "Acme 3", "scim": "active"}`: "scim", `{"Domains": ["acme.example"]}`: "Domains", `{"root": null}`: "root",
 	} {
-		refused(t, h, api.Do.UpdateOrganization, asOwner(org), directory.KindForbidden, field, change(text))
+		apitest.WantRefusal(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field, apitest.OrganizationPatch(text))
 	}
-	if got := run(t, h, api.Do.GetOrganization, asOwner(org)); got.Name != "Acme 2" {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOwner(org)); got.Name != "Acme 2" {
 		t.Fatalf("a refused change made %+v", got)
 	}
 }
@@ -160,11 +129,11 @@ func TestUpdateOrganization_byOwner(t *testing.T) {
 func TestListOrganizations(t *testing.T) {
 	h := newHarness(t)
 	for i := range 7 {
-		h.organization(t, fmt.Sprintf("org-%d", i))
+		h.CreateOrganization(t, fmt.Sprintf("org-%d", i))
 	}
 	pages, seen := 0, make(map[string]bool)
-	turn(3, func(p api.Paging) api.NextPage {
-		page := run(t, h, api.Do.ListOrganizations, at(), api.OrganizationQuery{Paging: p})
+	apitest.EachPage(3, func(p api.Paging) api.NextPage {
+		page := apitest.Run(t, h, api.Do.ListOrganizations, apitest.At(), api.OrganizationQuery{Paging: p})
 		for _, org := range page.Organizations {
 			if seen[org.ID] {
 				t.Fatalf("%s is listed twice", org.ID)
@@ -177,7 +146,7 @@ func TestListOrganizations(t *testing.T) {
 	if pages != 3 || len(seen) != 7 {
 		t.Fatalf("%d pages, %d organizations", pages, len(seen))
 	}
-	named := run(t, h, api.Do.ListOrganizations, at(), api.OrganizationQuery{Slug: "org-4"}).Organizations
+	named := apitest.Run(t, h, api.Do.ListOrganizations, apitest.At(), api.OrganizationQuery{Slug: "org-4"}).Organizations
 	if len(named) != 1 || named[0].Slug != "org-4" {
 		t.Fatalf("by slug: %+v", named)
 	}
@@ -193,16 +162,16 @@ func TestListOrganizations(t *testing.T) {
 		"long token":    {api.Paging{PageToken: strings.Repeat("A", 4000)}, "page_token"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refused(t, h, api.Do.ListOrganizations, at(), directory.KindInvalid, test.field, api.OrganizationQuery{Paging: test.paging})
+			apitest.WantRefusal(t, h, api.Do.ListOrganizations, apitest.At(), directory.KindInvalid, test.field, api.OrganizationQuery{Paging: test.paging})
 		})
 	}
 }
 
 func TestDeleteOrganization(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.DeleteOrganization, at(org))
-	refused(t, h, api.Do.DeleteOrganization, at(org), directory.KindNotFound, "")
-	refused(t, h, api.Do.GetOrganization, at(org), directory.KindNotFound, "")
-	h.organization(t, "acme") // the slug is free again
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.DeleteOrganization, apitest.At(org))
+	apitest.WantRefusal(t, h, api.Do.DeleteOrganization, apitest.At(org), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.GetOrganization, apitest.At(org), directory.KindNotFound, "")
+	h.CreateOrganization(t, "acme") // the slug is free again
 }

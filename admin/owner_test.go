@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
@@ -18,8 +19,8 @@ import (
 func harnessAt(t *testing.T, level uint64) *harness {
 	t.Helper()
 	h := newHarness(t)
-	h.ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
-	h.open(t, h.dns)
+	h.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
+	h.Restart(t, h.DNS)
 	return h
 }
 
@@ -33,7 +34,7 @@ type company struct {
 func newCompany(t *testing.T, level uint64) *company {
 	t.Helper()
 	c := &company{harness: harnessAt(t, level), t: t}
-	c.org = c.organization(t, "acme")
+	c.org = c.CreateOrganization(t, "acme")
 	for _, name := range []string{"member", "gone", "owner", "deleted", "mapped", "inactive", "deleted-mapped", "dormant"} {
 		c.user(c.org, directory.SourceSCIM, name, name+"@acme.example")
 	}
@@ -58,19 +59,19 @@ func newCompany(t *testing.T, level uint64) *company {
 	for _, id := range []directory.ResourceID{"gone-id", "deleted-id", "deleted-mapped-id"} {
 		c.must(&command.DeleteUser{ID: id})
 	}
-	c.ledger.Advance(2 * time.Minute)
+	c.Ledger.Advance(2 * time.Minute)
 	return c
 }
 
 func (c *company) must(p command.Payload) {
 	c.t.Helper()
-	c.ledger.Must(directory.OrganizationID(c.org), p)
+	c.Ledger.Must(directory.OrganizationID(c.org), p)
 }
 
 // key creates a key of the organization and returns its caller.
 func (c *company) key(rights ...string) api.Caller {
 	c.t.Helper()
-	return c.callerOf(c.t, run(c.t, c.harness, api.Do.CreateOrganizationKey, at(c.org), api.NewKey{Name: "Program", Rights: rights}))
+	return c.callerOf(c.t, apitest.Run(c.t, c.harness, api.Do.CreateOrganizationKey, apitest.At(c.org), api.NewKey{Name: "Program", Rights: rights}))
 }
 
 func (h *harness) callerOf(t *testing.T, key api.CreatedKey) api.Caller {
@@ -84,7 +85,7 @@ func (h *harness) callerOf(t *testing.T, key api.CreatedKey) api.Caller {
 
 // fingerprint describes the people, their access, and the logs.
 func (c *company) fingerprint() (lines []string) {
-	o := c.stored(c.org)
+	o := c.StoredOrganization(c.org)
 	for user := range o.AllUsers() {
 		lines = append(lines, fmt.Sprint(user.ID, user.Version, o.Access(user, 0).Role))
 	}
@@ -165,10 +166,10 @@ func TestOwners_areChangedOnlyByThoseWhoMay(t *testing.T) {
 				if after := c.fingerprint(); !slices.Equal(after, before) {
 					t.Errorf("a refusal changed\n%v to\n%v", before, after)
 				}
-				if err := r.run(c, asOwner(c.org).Caller); err != nil {
+				if err := r.run(c, apitest.AsOwner(c.org).Caller); err != nil {
 					t.Errorf("as an owner: %v", err)
 				}
-				if err := c.ledger.FSM.View().Check(); err != nil {
+				if err := c.Ledger.FSM.View().Check(); err != nil {
 					t.Error(err)
 				}
 			})
@@ -180,10 +181,10 @@ func TestOwners_administratorsManageEverybodyElse(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
 		c := newCompany(t, level)
 		admin := as(api.Administrator, c.org)
-		team := run(t, c.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
+		team := apitest.Run(t, c.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
 		rules := presentRules
 		rules.Auto.Filter = []string{"board"}
-		digest := run(t, c.harness, api.Do.PreviewAccess, admin, api.AccessTrial{AccessFields: rules}).Digest
+		digest := apitest.Run(t, c.harness, api.Do.PreviewAccess, admin, api.AccessTrial{AccessFields: rules}).Digest
 		for _, r := range []request{
 			requestOf(api.Do.PutAccess, api.AccessChange{AccessFields: rules, Preview: digest}),
 			requestOf(api.Do.PutTeamMember, api.Given{}, team, "owner-id"),
@@ -221,19 +222,19 @@ func TestOwners_promotionDuringARequestIsSeen(t *testing.T) {
 
 func TestDeleteUser_administratorsCannotErase(t *testing.T) {
 	c := newCompany(t, command.MaxLevel)
-	refused(t, c.harness, api.Do.DeleteUser, as(api.Administrator, c.org, "member-id"), directory.KindForbidden, "", api.UserDeletion{Erase: true})
-	run(t, c.harness, api.Do.DeleteUser, asOwner(c.org, "member-id"), api.UserDeletion{Erase: true})
+	apitest.WantRefusal(t, c.harness, api.Do.DeleteUser, as(api.Administrator, c.org, "member-id"), directory.KindForbidden, "", api.UserDeletion{Erase: true})
+	apitest.Run(t, c.harness, api.Do.DeleteUser, apitest.AsOwner(c.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
 func TestOwners_operatorIsNotChecked(t *testing.T) {
 	c := newCompany(t, command.MaxLevel)
-	c.ledger.Before(func(sent command.Command) error {
+	c.Ledger.Before(func(sent command.Command) error {
 		if sent.ProtectOwners {
 			t.Errorf("%s is checked", sent.Payload.Kind())
 		}
 		return nil
 	})
-	run(t, c.harness, api.Do.DeleteUser, at(c.org, "owner-id"))
+	apitest.Run(t, c.harness, api.Do.DeleteUser, apitest.At(c.org, "owner-id"))
 }
 
 func TestOwners_signInIsProtectedFromKeys(t *testing.T) {
@@ -242,7 +243,7 @@ func TestOwners_signInIsProtectedFromKeys(t *testing.T) {
 	if err := root.UnmarshalJSON([]byte(`{"root":{"email":"root@acme.example"}}`)); err != nil {
 		t.Fatal(err)
 	}
-	regionKey := run(t, c.harness, api.Do.CreateKey, at(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}}})
+	regionKey := apitest.Run(t, c.harness, api.Do.CreateKey, apitest.At(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}}})
 	if err := requestOf(api.Do.UpdateOrganization, root).run(c, c.callerOf(t, regionKey)); err != nil {
 		t.Fatalf("a key of the region sets the root user's address: %v", err)
 	}
@@ -252,7 +253,7 @@ func TestOwners_signInIsProtectedFromKeys(t *testing.T) {
 	c.must(&command.PutLink{Connection: "idp", Subject: "2", User: "member-id"})
 	narrow, wide := c.key("people:write"), c.key("people:write", "owners:write")
 	for _, r := range []request{requestOf(api.Do.DeleteCredentials, api.None{}, "root"), requestOf(api.Do.DeleteLinks, api.None{}, "owner-id")} {
-		wantError(t, r.run(c, narrow), directory.KindForbidden, "")
+		apitest.WantError(t, r.run(c, narrow), directory.KindForbidden, "")
 		if err := r.run(c, wide); err != nil {
 			t.Errorf("%s with owners:write: %v", r.ID, err)
 		}
@@ -266,13 +267,13 @@ func TestOwners_signInIsProtectedFromKeys(t *testing.T) {
 
 func TestKeys_onlyExistingOnesInviteOwnersWithPeopleWrite(t *testing.T) {
 	c := newCompany(t, command.NinthLevel)
-	existing := run(t, c.harness, api.Do.CreateOrganizationKey, at(c.org), api.NewKey{Name: "HR", Rights: []string{"people:write", "keys:write"}})
-	c.ledger.Must("", &command.RaiseLevel{Level: command.TenthLevel})
-	c.ledger.Advance(time.Second)
-	child := run(t, c.harness, api.Do.CreateOrganizationKey, api.At{Caller: c.callerOf(t, existing), Organization: c.org},
+	existing := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, apitest.At(c.org), api.NewKey{Name: "HR", Rights: []string{"people:write", "keys:write"}})
+	c.Ledger.Must("", &command.RaiseLevel{Level: command.TenthLevel})
+	c.Ledger.Advance(time.Second)
+	child := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, api.At{Caller: c.callerOf(t, existing), Organization: c.org},
 		api.NewKey{Name: "Child", Rights: []string{"people:write", "keys:write"}})
 	c.reload(t)
-	keys := run(t, c.harness, api.Do.ListOrganizationKeys, at(c.org)).Keys
+	keys := apitest.Run(t, c.harness, api.Do.ListOrganizationKeys, apitest.At(c.org)).Keys
 	if got := fmt.Sprint(keys[0].Rights, keys[1].Rights); got != "[people:write keys:write owners:write] [people:write keys:write]" {
 		t.Errorf("the list shows %s", got)
 	}
@@ -291,7 +292,7 @@ func TestKeys_onlyExistingOnesInviteOwnersWithPeopleWrite(t *testing.T) {
 			t.Errorf("with %v: %v", test.caller.Rights, err)
 		}
 	}
-	refused(t, c.harness, api.Do.CreateOrganizationKey, api.At{Caller: c.callerOf(t, child), Organization: c.org}, directory.KindForbidden, "",
+	apitest.WantRefusal(t, c.harness, api.Do.CreateOrganizationKey, api.At{Caller: c.callerOf(t, child), Organization: c.org}, directory.KindForbidden, "",
 		api.NewKey{Name: "Wider", Rights: []string{"people:write", "owners:write"}})
 }
 
@@ -309,6 +310,6 @@ func TestTakeOver_ofAGroupOfOwnersNeedsAnOwner(t *testing.T) {
 	c := newCompany(t, command.MaxLevel)
 	c.must(&command.DeleteGroup{ID: "board"})
 	c.must(&command.CreateGroup{ID: "board-2", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "board", DisplayNameKey: "board", Attributes: "{}"}})
-	refused(t, c.harness, api.Do.TakeOverGroups, as(api.Administrator, c.org), directory.KindForbidden, "")
-	run(t, c.harness, api.Do.TakeOverGroups, asOwner(c.org))
+	apitest.WantRefusal(t, c.harness, api.Do.TakeOverGroups, as(api.Administrator, c.org), directory.KindForbidden, "")
+	apitest.Run(t, c.harness, api.Do.TakeOverGroups, apitest.AsOwner(c.org))
 }

@@ -12,16 +12,3 @@ func FuzzParseSessionPosition(f *testing.F) {
 		}
 	})
 }
-
-func TestAuthorityOf(t *testing.T) {
-	for text, want := range map[string]string{
-		"https://a.example": "https://a.example", " https://a.example/ ": "https://a.example",
-		"https://a.example/.well-known/openid-configuration":         "https://a.example",
-		"https://a.example/tenant/.well-known/openid-configuration/": "https://a.example/tenant",
-		"": "",
-	} {
-		if got := authorityOf(text); got != want {
-			t.Errorf("%q is read as %q, want %q", text, got, want)
-		}
-	}
-}

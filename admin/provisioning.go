@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 
+	"domicile/admin/input"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -57,7 +58,7 @@ func (s *Service) provisioned(ctx context.Context, at api.At) (*state.Organizati
 		return nil, err
 	}
 	if allowed := view.Settings().Allows(o.Record().Plan); !allowed.SCIM {
-		return nil, notInPlan("", "SCIM", allowed.Name)
+		return nil, input.NotInPlan("", "SCIM", allowed.Name)
 	}
 	return o, nil
 }
@@ -72,16 +73,7 @@ func planExists(settings *directory.Settings, plan string) error {
 // mayProvision refuses SCIM, on its way or active, to an organization whose plan does not include it.
 func mayProvision(settings *directory.Settings, org *directory.Organization) error {
 	if allowed := settings.Allows(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
-		return notInPlan("scim", "SCIM", allowed.Name)
+		return input.NotInPlan("scim", "SCIM", allowed.Name)
 	}
 	return nil
-}
-
-// notInPlan is the refusal of what a plan does not include.
-func notInPlan(field, what, plan string) error {
-	if plan == "" {
-		return directory.Errorf(directory.KindForbidden, field,
-			"the organization has no plan, and the region's settings name no default plan: it may not use %s", what)
-	}
-	return directory.Errorf(directory.KindForbidden, field, "the plan %q does not include %s", plan, what)
 }

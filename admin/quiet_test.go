@@ -5,6 +5,7 @@ import (
 	"io"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -12,33 +13,33 @@ import (
 // A region that was restored says so and what waits, until an operator says that it is the real one.
 func TestQuiet(t *testing.T) {
 	h := newHarness(t)
-	h.settle(t, api.Settings{})
-	run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	h.PutSettings(t, api.Settings{})
+	apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Root: &api.Root{Email: "root@acme.example"},
 	}})
-	if found := run(t, h, api.Do.GetQuiet, at()); found.Since != nil || found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Since != nil || found.Mails != 1 {
 		t.Fatalf("a region that was never restored: %+v", found)
 	}
-	run(t, h, api.Do.EndQuiet, at(), api.EndQuiet{Drop: true})
-	if found := run(t, h, api.Do.GetQuiet, at()); found.Mails != 1 {
+	apitest.Run(t, h, api.Do.EndQuiet, apitest.At(), api.EndQuiet{Drop: true})
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Mails != 1 {
 		t.Fatalf("a region that is not quiet forgot its mail: %+v", found)
 	}
-	view := h.ledger.FSM.View()
+	view := h.Ledger.FSM.View()
 	var snapshot bytes.Buffer
 	if err := view.WithQuiet(view.At()).Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	if err := h.ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
 		t.Fatal(err)
 	}
-	if h.ledger.FSM.View().Digest() != view.Digest() {
+	if h.Ledger.FSM.View().Digest() != view.Digest() {
 		t.Error("a restored region has another digest than the lost one")
 	}
-	if found := run(t, h, api.Do.GetQuiet, at()); found.Since == nil || found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Since == nil || found.Mails != 1 {
 		t.Fatalf("the restored region: %+v", found)
 	}
-	run(t, h, api.Do.EndQuiet, at(), api.EndQuiet{Drop: true})
-	if found := run(t, h, api.Do.GetQuiet, at()); found.Since != nil || found.Mails != 0 {
+	apitest.Run(t, h, api.Do.EndQuiet, apitest.At(), api.EndQuiet{Drop: true})
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Since != nil || found.Mails != 0 {
 		t.Errorf("the real region: %+v", found)
 	}
 }
@@ -46,6 +47,6 @@ func TestQuiet(t *testing.T) {
 func TestAllowMember_nobody(t *testing.T) {
 	h := newHarness(t)
 	for _, name := range []string{"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has"} {
-		refused(t, h, api.Do.AllowMember, at("", name), directory.KindNotFound, "")
+		apitest.WantRefusal(t, h, api.Do.AllowMember, apitest.At("", name), directory.KindNotFound, "")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -110,6 +111,6 @@ func TestRights_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
 	}
 	h := newHarness(t)
 	for _, right := range []string{"backups:read", "nodes:write"} {
-		refused(t, h, api.Do.CreateOrganizationKey, at(h.organization(t, right[:5])), directory.KindInvalid, "rights", api.NewKey{Name: "x", Rights: []string{right}})
+		apitest.WantRefusal(t, h, api.Do.CreateOrganizationKey, apitest.At(h.CreateOrganization(t, right[:5])), directory.KindInvalid, "rights", api.NewKey{Name: "x", Rights: []string{right}})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -23,24 +24,24 @@ const number = `{"name":"number","type":"string","multiValued":false,"required":
 
 func TestSchema(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	version := func() uint64 {
-		stored, _ := h.stored(org).Schema(badge)
+		stored, _ := h.StoredOrganization(org).Schema(badge)
 		return stored.Version
 	}
-	put := run(t, h, api.Do.PutSchema, at(org, badge), badgeWith(number))
+	put := apitest.Run(t, h, api.Do.PutSchema, apitest.At(org, badge), badgeWith(number))
 	first := version()
 	if !put.IsNew() || first == 0 {
 		t.Fatalf("put %+v at version %d", put, first)
 	}
-	if again := run(t, h, api.Do.PutSchema, at(org, badge), put.ExtensionSchema); again.IsNew() || version() != first {
+	if again := apitest.Run(t, h, api.Do.PutSchema, apitest.At(org, badge), put.ExtensionSchema); again.IsNew() || version() != first {
 		t.Fatalf("put again %+v at version %d", again, version())
 	}
 	wider := badgeWith(number + `,{"name":"color","type":"string","multiValued":false}`)
-	if wide := run(t, h, api.Do.PutSchema, at(org, badge), wider); wide.IsNew() || version() <= first {
+	if wide := apitest.Run(t, h, api.Do.PutSchema, apitest.At(org, badge), wider); wide.IsNew() || version() <= first {
 		t.Fatalf("widened %+v at version %d", wide, version())
 	}
-	if all := run(t, h, api.Do.ListSchemas, at(org)).Schemas; len(all) != 1 || !strings.Contains(string(all[0].Document), `"color"`) {
+	if all := apitest.Run(t, h, api.Do.ListSchemas, apitest.At(org)).Schemas; len(all) != 1 || !strings.Contains(string(all[0].Document), `"color"`) {
 		t.Fatalf("listed %v", all)
 	}
 	group, device := wider, wider
@@ -65,12 +66,12 @@ func TestSchema(t *testing.T) {
 		"organization": {"nobody", badge, wider, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refused(t, h, api.Do.PutSchema, at(test.org, test.urn), test.kind, test.field, test.in)
+			apitest.WantRefusal(t, h, api.Do.PutSchema, apitest.At(test.org, test.urn), test.kind, test.field, test.in)
 		})
 	}
-	run(t, h, api.Do.DeleteSchema, at(org, badge))
-	refused(t, h, api.Do.GetSchema, at(org, badge), directory.KindNotFound, "")
-	refused(t, h, api.Do.DeleteSchema, at(org, badge), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteSchema, apitest.At(org, badge))
+	apitest.WantRefusal(t, h, api.Do.GetSchema, apitest.At(org, badge), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.DeleteSchema, apitest.At(org, badge), directory.KindNotFound, "")
 }
 
 // What somebody else puts between our read and our write is only widened, also where nothing was there when we looked.
@@ -85,16 +86,16 @@ func TestPutSchema_losesNothingToOthers(t *testing.T) {
 	for name, there := range map[string]bool{"there before": true, "new to both": false} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
-			org := h.organization(t, "acme")
+			org := h.CreateOrganization(t, "acme")
 			if there {
-				run(t, h, api.Do.PutSchema, at(org, badge), with())
+				apitest.Run(t, h, api.Do.PutSchema, apitest.At(org, badge), with())
 			}
 			h.meanwhile(command.KindPutSchema, func() error {
-				_, err := api.Run(t.Context(), h.Service, api.Do.PutSchema, at(org, badge), with("color"))
+				_, err := api.Run(t.Context(), h.Service, api.Do.PutSchema, apitest.At(org, badge), with("color"))
 				return err
 			})
-			refused(t, h, api.Do.PutSchema, at(org, badge), directory.KindConflict, "color", with("size"))
-			if put := run(t, h, api.Do.PutSchema, at(org, badge), with("color", "size")); put.IsNew() {
+			apitest.WantRefusal(t, h, api.Do.PutSchema, apitest.At(org, badge), directory.KindConflict, "color", with("size"))
+			if put := apitest.Run(t, h, api.Do.PutSchema, apitest.At(org, badge), with("color", "size")); put.IsNew() {
 				t.Error("it is new")
 			}
 		})

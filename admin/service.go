@@ -13,6 +13,7 @@ import (
 	"domicile/admin/access"
 	"domicile/admin/backup"
 	"domicile/admin/brand"
+	"domicile/admin/connection"
 	"domicile/admin/events"
 	"domicile/admin/importer"
 	"domicile/admin/ledger"
@@ -58,14 +59,15 @@ type Deps struct {
 // Service is the console. It is safe for concurrent use. Its errors are *directory.Error.
 type Service struct {
 	ledger.Ledger
-	Events   *events.Service
-	Webhooks *webhook.Service
-	deps     Deps
-	access   *access.Service
-	recovery *recovery.Service
-	typed    *seal.Box  // seals secrets that forms bring along
-	cookies  *seal.Box  // seals those of browsers that links opened
-	backup   sync.Mutex // held while a backup is made
+	Events      *events.Service
+	Webhooks    *webhook.Service
+	deps        Deps
+	access      *access.Service
+	connections *connection.Service
+	recovery    *recovery.Service
+	typed       *seal.Box  // seals secrets that forms bring along
+	cookies     *seal.Box  // seals those of browsers that links opened
+	backup      sync.Mutex // held while a backup is made
 
 	operations map[string]api.Bound // by their ids
 }
@@ -99,6 +101,10 @@ func New(deps Deps) (*Service, error) {
 		}),
 		operations: make(map[string]api.Bound),
 	}
+	s.connections = connection.New(books, connection.Deps{
+		Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Egress: deps.Egress, DNS: deps.DNS, NewID: deps.NewID,
+		Now: deps.Now, Refuses: deps.Refuses, LocksOut: deps.LocksOut, ChangeOrganization: s.changeOrganizationIn,
+	})
 	s.recovery = &recovery.Service{
 		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
 		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),

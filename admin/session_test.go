@@ -7,25 +7,12 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
-
-// signIn gives a user a session through the connection, as the subject.
-func (h *harness) signIn(t *testing.T, c *directory.Connection, user, subject string) string {
-	t.Helper()
-	id := seal.NewID()
-	_, cookie := seal.MintToken("dom_us_session_")
-	_, transaction := seal.MintToken("t")
-	h.ledger.Must(c.Organization, &command.OpenSession{
-		ID: directory.SessionID(id), Hash: cookie, User: directory.ResourceID(user), Connection: c.ID, ConnectionVersion: c.Version,
-		Transaction: transaction, TransactionExpiry: directory.Time(h.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
-		Issuer: c.Issuer, Subject: subject, SessionDetails: command.SessionDetails{Agent: "Firefox on Linux", Address: "192.0.2.7"},
-	})
-	return id
-}
 
 // signInLocal gives an address a session without an identity provider.
 func (h *harness) signInLocal(t *testing.T, org, email string) string {
@@ -33,9 +20,9 @@ func (h *harness) signInLocal(t *testing.T, org, email string) string {
 	id := seal.NewID()
 	_, cookie := seal.MintToken("dom_us_session_")
 	_, challenge := seal.MintToken("c")
-	h.ledger.Must(directory.OrganizationID(org), &command.OpenLocalSession{
+	h.Ledger.Must(directory.OrganizationID(org), &command.OpenLocalSession{
 		ID: directory.SessionID(id), Hash: cookie, Email: email, User: directory.ResourceID(seal.NewID()), Challenge: challenge,
-		ChallengeExpiry: directory.Time(h.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
+		ChallengeExpiry: directory.Time(h.Ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
 	})
 	return id
 }
@@ -43,18 +30,18 @@ func (h *harness) signInLocal(t *testing.T, org, email string) string {
 // connected is an organization with a connection and three invited users.
 func (h *harness) connected(t *testing.T, slug string) (c *directory.Connection, users []string) {
 	t.Helper()
-	org := h.organization(t, slug)
-	made := run(t, h, api.Do.CreateConnection, at(org), fields(admintest.NewIssuer(t)))
+	org := h.CreateOrganization(t, slug)
+	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(admintest.NewIssuer(t)))
 	for _, name := range []string{"ann", "bob", "cyd"} {
-		users = append(users, run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: name + "@" + slug + ".example"}).ID)
+		users = append(users, apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: name + "@" + slug + ".example"}).ID)
 	}
-	return h.connection(t, org, made.ID), users
+	return h.StoredConnection(t, org, made.ID), users
 }
 
 func (h *harness) sessions(t *testing.T, org, user string, size int) (all []api.PersonSession) {
 	t.Helper()
-	turn(size, func(p api.Paging) api.NextPage {
-		page := run(t, h, api.Do.ListSessions, at(org), api.SessionQuery{User: user, Paging: p})
+	apitest.EachPage(size, func(p api.Paging) api.NextPage {
+		page := apitest.Run(t, h, api.Do.ListSessions, apitest.At(org), api.SessionQuery{User: user, Paging: p})
 		all = append(all, page.Sessions...)
 		return page.NextPage
 	})
@@ -69,10 +56,10 @@ func TestSessions(t *testing.T) {
 	var ids []string
 	for _, user := range users {
 		for range 3 {
-			ids = append(ids, h.signIn(t, connection, user, "subject of "+user))
+			ids = append(ids, h.SignIn(t, connection, user, "subject of "+user))
 		}
 	}
-	foreign := h.signIn(t, elsewhere, others[0], "x")
+	foreign := h.SignIn(t, elsewhere, others[0], "x")
 
 	for _, size := range []int{0, 1, 2, 4} {
 		all := h.sessions(t, org, "", size)
@@ -88,28 +75,28 @@ func TestSessions(t *testing.T) {
 		t.Fatalf("of one user: %+v", got)
 	}
 
-	refused(t, h, api.Do.EndSession, at(org, foreign), directory.KindNotFound, "")
-	refused(t, h, api.Do.EndSession, at(org, "nothing"), directory.KindNotFound, "")
-	refused(t, h, api.Do.EndUserSessions, at(org, others[0]), directory.KindNotFound, "")
-	refused(t, h, api.Do.EndAllSessions, at("nobody"), directory.KindNotFound, "")
-	run(t, h, api.Do.EndSession, at(org, ids[0]))
-	refused(t, h, api.Do.EndSession, at(org, ids[0]), directory.KindNotFound, "")
-	run(t, h, api.Do.EndUserSessions, at(org, users[1]))
+	apitest.WantRefusal(t, h, api.Do.EndSession, apitest.At(org, foreign), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.EndSession, apitest.At(org, "nothing"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.EndUserSessions, apitest.At(org, others[0]), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.EndAllSessions, apitest.At("nobody"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.EndSession, apitest.At(org, ids[0]))
+	apitest.WantRefusal(t, h, api.Do.EndSession, apitest.At(org, ids[0]), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.EndUserSessions, apitest.At(org, users[1]))
 	if got := h.sessions(t, org, "", 0); len(got) != 5 {
 		t.Fatalf("%d sessions are left", len(got))
 	}
-	run(t, h, api.Do.EndAllSessions, at(org))
+	apitest.Run(t, h, api.Do.EndAllSessions, apitest.At(org))
 	if got := h.sessions(t, org, "", 0); len(got) != 0 || len(h.sessions(t, other, "", 0)) != 1 {
 		t.Fatalf("%d sessions are left, or another organization's ended", len(got))
 	}
-	h.ledger.Advance(2 * time.Hour)
+	h.Ledger.Advance(2 * time.Hour)
 	if got := h.sessions(t, other, "", 0); len(got) != 0 {
 		t.Fatal("an expired session is listed")
 	}
 	for _, token := range []string{"AAAA", "MS4y", "eA", "MS4yLg==", "eC4yLmE"} {
-		refused(t, h, api.Do.ListSessions, at(org), directory.KindInvalid, "page_token", api.SessionQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRefusal(t, h, api.Do.ListSessions, apitest.At(org), directory.KindInvalid, "page_token", api.SessionQuery{Paging: api.Paging{PageToken: token}})
 	}
-	refused(t, h, api.Do.ListSessions, at(org), directory.KindNotFound, "", api.SessionQuery{User: others[0]})
+	apitest.WantRefusal(t, h, api.Do.ListSessions, apitest.At(org), directory.KindNotFound, "", api.SessionQuery{User: others[0]})
 }
 
 func TestLinks(t *testing.T) {
@@ -118,59 +105,59 @@ func TestLinks(t *testing.T) {
 	elsewhere, others := h.connected(t, "other")
 	org, other := string(connection.Organization), string(elsewhere.Organization)
 	for _, user := range users {
-		h.signIn(t, connection, user, "subject/"+user+"\u00e4")
+		h.SignIn(t, connection, user, "subject/"+user+"\u00e4")
 	}
-	h.signIn(t, elsewhere, others[0], "x")
+	h.SignIn(t, elsewhere, others[0], "x")
 
 	var all []api.Link
-	turn(2, func(p api.Paging) api.NextPage {
-		page := run(t, h, api.Do.ListLinks, at(org), p)
+	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+		page := apitest.Run(t, h, api.Do.ListLinks, apitest.At(org), p)
 		all = append(all, page.Links...)
 		return page.NextPage
 	})
 	if len(all) != 3 {
 		t.Fatalf("links %+v", all)
 	}
-	hers := run(t, h, api.Do.ListUserLinks, at(org, users[0])).Links
+	hers := apitest.Run(t, h, api.Do.ListUserLinks, apitest.At(org, users[0])).Links
 	if len(hers) != 1 || hers[0].UserName != "ann@acme.example" || hers[0].Issuer != connection.Issuer {
 		t.Fatalf("hers %+v", hers)
 	}
-	refused(t, h, api.Do.DeleteLink, at(org, users[1], hers[0].ID), directory.KindNotFound, "")
-	refused(t, h, api.Do.DeleteLink, at(other, users[0], hers[0].ID), directory.KindNotFound, "")
-	run(t, h, api.Do.DeleteLink, at(org, users[0], hers[0].ID))
-	refused(t, h, api.Do.DeleteLink, at(org, users[0], hers[0].ID), directory.KindNotFound, "")
-	if left := run(t, h, api.Do.ListUserLinks, at(org, users[0])).Links; len(left) != 0 {
+	apitest.WantRefusal(t, h, api.Do.DeleteLink, apitest.At(org, users[1], hers[0].ID), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.DeleteLink, apitest.At(other, users[0], hers[0].ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteLink, apitest.At(org, users[0], hers[0].ID))
+	apitest.WantRefusal(t, h, api.Do.DeleteLink, apitest.At(org, users[0], hers[0].ID), directory.KindNotFound, "")
+	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.At(org, users[0])).Links; len(left) != 0 {
 		t.Fatalf("left %+v", left)
 	}
 	if got := h.sessions(t, org, users[0], 0); len(got) != 0 {
 		t.Fatal("sessions outlive the link")
 	}
 	for range 2 { // the second time there is nothing left to untie
-		run(t, h, api.Do.DeleteLinks, at(org, users[1]))
+		apitest.Run(t, h, api.Do.DeleteLinks, apitest.At(org, users[1]))
 	}
-	if left := run(t, h, api.Do.ListUserLinks, at(org, users[1])).Links; len(left) != 0 {
+	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.At(org, users[1])).Links; len(left) != 0 {
 		t.Fatalf("left %+v", left)
 	}
-	refused(t, h, api.Do.DeleteLinks, at(org, "nobody"), directory.KindNotFound, "")
-	refused(t, h, api.Do.ListLinks, at(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "AAAA"})
+	apitest.WantRefusal(t, h, api.Do.DeleteLinks, apitest.At(org, "nobody"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.ListLinks, apitest.At(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "AAAA"})
 }
 
 func TestAudit(t *testing.T) {
 	h := newHarness(t)
 	connection, users := h.connected(t, "acme")
 	org := string(connection.Organization)
-	run(t, h, api.Do.EndUserSessions, asOwner(org, users[0]))
-	h.claimDomain(t, org, "acme.example")
+	apitest.Run(t, h, api.Do.EndUserSessions, apitest.AsOwner(org, users[0]))
+	h.ClaimDomain(t, org, "acme.example")
 	var rows []api.AuditRow
-	turn(1, func(p api.Paging) api.NextPage {
-		page := run(t, h, api.Do.ListAudit, at(org), api.AuditQuery{Paging: p})
+	apitest.EachPage(1, func(p api.Paging) api.NextPage {
+		page := apitest.Run(t, h, api.Do.ListAudit, apitest.At(org), api.AuditQuery{Paging: p})
 		rows = append(rows, page.Rows...)
 		return page.NextPage
 	})
-	if len(rows) < 3 || rows[0].Event != "domain.claimed" || rows[0].Actor != owner || rows[0].Subject != "acme.example" {
+	if len(rows) < 3 || rows[0].Event != "domain.claimed" || rows[0].Actor != apitest.Owner || rows[0].Subject != "acme.example" {
 		t.Fatalf("rows %+v", rows)
 	}
-	if len(rows) != len(slices.Collect(h.stored(org).Audit())) || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
+	if len(rows) != len(slices.Collect(h.StoredOrganization(org).Audit())) || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
 		t.Fatal("not all, or not newest first")
 	}
 	for _, row := range rows {
@@ -178,13 +165,13 @@ func TestAudit(t *testing.T) {
 			t.Fatal("the audit log has a secret")
 		}
 	}
-	refused(t, h, api.Do.ListAudit, at(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
+	apitest.WantRefusal(t, h, api.Do.ListAudit, apitest.At(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
 // Who stood for the organization and does not any more is signed out.
 func TestUpdateOrganization_signsFormerOut(t *testing.T) {
 	h := newHarness(t)
-	made := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	made := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
 		BreakGlass: []string{"A@acme.example", "b@it.acme.example"}, SignIn: api.SignInPolicy{SessionLifetime: 3600, RequireSSO: true},
 	}})
@@ -201,7 +188,7 @@ func TestUpdateOrganization_signsFormerOut(t *testing.T) {
 		{`{"break_glass": ["b@it.acme.example"]}`, []string{root, b}},
 		{`{"root": {"email": "new@acme.example"}}`, []string{b}},
 	} {
-		run(t, h, api.Do.UpdateOrganization, at(org), change(step.change))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(step.change))
 		var left []string
 		for _, session := range h.sessions(t, org, "", 0) {
 			left = append(left, session.ID)
@@ -210,7 +197,7 @@ func TestUpdateOrganization_signsFormerOut(t *testing.T) {
 			t.Fatalf("after %s there are %v", step.change, left)
 		}
 	}
-	if err := h.ledger.FSM.View().Check(); err != nil {
+	if err := h.Ledger.FSM.View().Check(); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -38,7 +38,7 @@ func (s *Service) putSettings(ctx context.Context, at api.At, in api.Patch[api.S
 	if err != nil {
 		return put, err
 	}
-	err = untilFreshOr(asked.Version, func() (err error) {
+	err = ledger.RetryIfUnversioned(asked.Version, func() (err error) {
 		put, err = s.putSettingsOnce(ctx, at, in, asked.Version)
 		return err
 	})

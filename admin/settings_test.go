@@ -1,12 +1,12 @@
 package admin_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"sync"
 	"testing"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -26,38 +26,22 @@ func named(text string) (patch api.Patch[api.Settings]) {
 	return patch
 }
 
-// all names every setting.
-func all(s api.Settings) api.Patch[api.Settings] {
-	s.NewSCIM = cmp.Or(s.NewSCIM, "off")
-	patch, err := api.Named[api.Settings](s)
-	if err != nil {
-		panic(err)
-	}
-	return patch
-}
-
-// settle puts settings, whatever was there.
-func (h *harness) settle(t *testing.T, s api.Settings) {
-	t.Helper()
-	run(t, h, api.Do.PutSettings, at(), all(s))
-}
-
 func TestSettings(t *testing.T) {
 	h := newHarness(t)
-	if first := run(t, h, api.Do.GetSettings, at()); first.Version != 0 || first.NewSCIM != "off" {
+	if first := apitest.Run(t, h, api.Do.GetSettings, apitest.At()); first.Version != 0 || first.NewSCIM != "off" {
 		t.Fatalf("at first %+v", first)
 	}
-	put := run(t, h, api.Do.PutSettings, at(), all(api.Settings{
+	put := apitest.Run(t, h, api.Do.PutSettings, apitest.At(), apitest.SettingsPatch(api.Settings{
 		Plans: []api.Plan{basic, business}, DefaultPlan: "basic", NewSCIM: "active", RequestRate: -1,
 	}))
 	if put.Version == 0 {
 		t.Fatalf("put %+v", put)
 	}
-	got := run(t, h, api.Do.GetSettings, at())
+	got := apitest.Run(t, h, api.Do.GetSettings, apitest.At())
 	if got.Version != put.Version || len(got.Plans) != 2 || got.RequestRate != -1 {
 		t.Fatalf("got %+v", got)
 	}
-	run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{
+	apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{
 		Slug: "a", OrganizationFields: api.OrganizationFields{Name: "A", Plan: "business"},
 	})
 	for name, test := range map[string]struct {
@@ -75,16 +59,18 @@ func TestSettings(t *testing.T) {
 		"no plans":     {api.Settings{DefaultPlan: "basic"}, directory.KindInvalid, "default_plan"},
 		"rate":         {api.Settings{RequestRate: 1_000_001}, directory.KindInvalid, "request_rate"},
 	} {
-		t.Run(name, func(t *testing.T) { refused(t, h, api.Do.PutSettings, at(), test.kind, test.field, all(test.in)) })
+		t.Run(name, func(t *testing.T) {
+			apitest.WantRefusal(t, h, api.Do.PutSettings, apitest.At(), test.kind, test.field, apitest.SettingsPatch(test.in))
+		})
 	}
 }
 
 func TestSettings_oneOfManyWins(t *testing.T) {
 	h := newHarness(t)
-	h.settle(t, api.Settings{RequestRate: 1})
-	base := run(t, h, api.Do.GetSettings, at())
-	oneWins(t, directory.KindStale, "", func(i int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, at(), all(api.Settings{RequestRate: 10 + i, Version: base.Version}))
+	h.PutSettings(t, api.Settings{RequestRate: 1})
+	base := apitest.Run(t, h, api.Do.GetSettings, apitest.At())
+	apitest.WantOneWinner(t, directory.KindStale, "", func(i int) error {
+		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.At(), apitest.SettingsPatch(api.Settings{RequestRate: 10 + i, Version: base.Version}))
 		return err
 	})
 }
@@ -93,10 +79,10 @@ func TestSettings_oneOfManyWins(t *testing.T) {
 func TestSettings_twoFirstAtOnce(t *testing.T) {
 	h := newHarness(t)
 	h.meanwhile(command.KindPutSettings, func() error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, at(), named(`{"request_rate":7}`))
+		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.At(), named(`{"request_rate":7}`))
 		return err
 	})
-	got := run(t, h, api.Do.PutSettings, at(), named(`{"scim_without_sign_in":true}`))
+	got := apitest.Run(t, h, api.Do.PutSettings, apitest.At(), named(`{"scim_without_sign_in":true}`))
 	if got.RequestRate != 7 || !got.SCIMWithoutSignIn {
 		t.Errorf("put %+v", got)
 	}
@@ -105,23 +91,23 @@ func TestSettings_twoFirstAtOnce(t *testing.T) {
 // Somebody who changes one setting changes no other, however many do so at once.
 func TestSettings_keepWhatIsNotNamed(t *testing.T) {
 	h := newHarness(t)
-	h.settle(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "basic", RequestRate: 7})
+	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "basic", RequestRate: 7})
 	var group sync.WaitGroup
 	for _, text := range []string{`{"new_scim": "active"}`, `{"scim_without_sign_in": true}`, `{"default_plan": "business"}`} {
 		group.Go(func() {
-			if _, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, at(), named(text)); err != nil {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.At(), named(text)); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	group.Wait()
-	got := run(t, h, api.Do.GetSettings, at())
+	got := apitest.Run(t, h, api.Do.GetSettings, apitest.At())
 	if len(got.Plans) != 2 || got.RequestRate != 7 || got.NewSCIM != "active" || !got.SCIMWithoutSignIn || got.DefaultPlan != "business" {
 		t.Fatalf("%+v", got)
 	}
 	one := named(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`) // would shut out those who name none
-	refused(t, h, api.Do.PutSettings, at(), directory.KindInvalid, "default_plan", one)
-	if got := run(t, h, api.Do.PutSettings, at(), named(`{"plans": []}`)); got.DefaultPlan != "" || got.RequestRate != 7 {
+	apitest.WantRefusal(t, h, api.Do.PutSettings, apitest.At(), directory.KindInvalid, "default_plan", one)
+	if got := apitest.Run(t, h, api.Do.PutSettings, apitest.At(), named(`{"plans": []}`)); got.DefaultPlan != "" || got.RequestRate != 7 {
 		t.Fatalf("without plans %+v", got)
 	}
 }
@@ -153,14 +139,14 @@ func TestCreateOrganization_provisioning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
-			h.settle(t, test.settings)
+			h.PutSettings(t, test.settings)
 			test.in.Name = "Acme"
 			in := api.NewOrganization{Slug: "acme", OrganizationFields: test.in}
 			if test.kind != 0 {
-				refused(t, h, api.Do.CreateOrganization, at(), test.kind, test.field, in)
+				apitest.WantRefusal(t, h, api.Do.CreateOrganization, apitest.At(), test.kind, test.field, in)
 				return
 			}
-			if org := run(t, h, api.Do.CreateOrganization, at(), in); org.SCIM != test.want {
+			if org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), in); org.SCIM != test.want {
 				t.Fatalf("SCIM is %s, want %s", org.SCIM, test.want)
 			}
 		})
@@ -169,24 +155,24 @@ func TestCreateOrganization_provisioning(t *testing.T) {
 
 func TestUpdateOrganization_provisioning(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	h.settle(t, api.Settings{Plans: []api.Plan{basic, business, syncOnly}, DefaultPlan: "business"})
-	org := h.organization(t, "acme")
+	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business, syncOnly}, DefaultPlan: "business"})
+	org := h.CreateOrganization(t, "acme")
 	may := func(text string) {
 		t.Helper()
-		run(t, h, api.Do.UpdateOrganization, at(org), change(text))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(text))
 	}
 	mayNot := func(kind directory.Kind, field, text string) {
 		t.Helper()
-		refused(t, h, api.Do.UpdateOrganization, at(org), kind, field, change(text))
+		apitest.WantRefusal(t, h, api.Do.UpdateOrganization, apitest.At(org), kind, field, apitest.OrganizationPatch(text))
 	}
 	may(`{"scim": "requested"}`)
 	mayNot(directory.KindConflict, "scim", `{"scim": "approved"}`) // nobody could sign in
 
-	disabled := fields(issuer)
+	disabled := apitest.NewConnection(issuer)
 	disabled.Enabled = new(false)
-	connection := run(t, h, api.Do.CreateConnection, at(org), disabled)
+	connection := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), disabled)
 	mayNot(directory.KindConflict, "scim", `{"scim": "active"}`)
-	run(t, h, api.Do.ReplaceConnection, at(org, connection.ID), fields(issuer))
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, connection.ID), apitest.NewConnection(issuer))
 	may(`{"scim": "approved"}`)
 	may(`{"scim": "active"}`)
 	mayNot(directory.KindConflict, "scim", `{"scim": "requested"}`) // no such step
@@ -197,15 +183,15 @@ func TestUpdateOrganization_provisioning(t *testing.T) {
 	mayNot(directory.KindInvalid, "plan", `{"plan": "gold"}`)
 
 	may(`{"plan": "sync-only"}`) // where nobody may sign in, sign-in need not be live
-	run(t, h, api.Do.DeleteConnection, at(org, connection.ID))
+	apitest.Run(t, h, api.Do.DeleteConnection, apitest.At(org, connection.ID))
 	may(`{"scim": "active"}`)
-	refused(t, h, api.Do.CreateConnection, at(org), directory.KindForbidden, "enabled", fields(issuer))
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindForbidden, "enabled", apitest.NewConnection(issuer))
 }
 
 func TestUpdateOrganization_settingsAllowSCIMWithoutSignIn(t *testing.T) {
 	h := newHarness(t)
-	h.settle(t, api.Settings{SCIMWithoutSignIn: true})
-	if org := run(t, h, api.Do.UpdateOrganization, at(h.organization(t, "acme")), change(`{"scim": "active"}`)); org.SCIM != "active" {
+	h.PutSettings(t, api.Settings{SCIMWithoutSignIn: true})
+	if org := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(h.CreateOrganization(t, "acme")), apitest.OrganizationPatch(`{"scim": "active"}`)); org.SCIM != "active" {
 		t.Fatalf("%+v", org)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -13,9 +14,9 @@ import (
 // signIns returns the rows of all pages, two at a time, as texts.
 func (h *harness) signIns(t *testing.T, org string, q api.SignInQuery) (rows []string) {
 	t.Helper()
-	turn(2, func(p api.Paging) api.NextPage {
+	apitest.EachPage(2, func(p api.Paging) api.NextPage {
 		q.Paging = p
-		page := run(t, h, api.Do.ListSignIns, at(org), q)
+		page := apitest.Run(t, h, api.Do.ListSignIns, apitest.At(org), q)
 		for _, row := range page.Rows {
 			rows = append(rows, fmt.Sprint(row.Outcome, " ", row.UserName, row.Email, " ", row.Reason, row.Reference))
 		}
@@ -29,16 +30,16 @@ func TestSignIns(t *testing.T) {
 	connection, users := h.connected(t, "acme")
 	elsewhere, others := h.connected(t, "other")
 	org := string(connection.Organization)
-	h.signIn(t, elsewhere, others[0], "x")
-	h.signIn(t, connection, users[0], "ann")
-	refusal := directory.SignIn{At: directory.Time(h.ledger.Now().UnixMicro()), Way: directory.WayProvider, Connection: connection.ID}
+	h.SignIn(t, elsewhere, others[0], "x")
+	h.SignIn(t, connection, users[0], "ann")
+	refusal := directory.SignIn{At: directory.Time(h.Ledger.Now().UnixMicro()), Way: directory.WayProvider, Connection: connection.ID}
 	first, second, third := refusal, refusal, refusal
 	first.Reason, first.Reference = "not_provisioned", "4F2A9C01"
 	second.Reason, second.Reference, second.User = "inactive", "0000FFFF", directory.ResourceID(users[1])
-	h.ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{first, second}})
-	h.signIn(t, connection, users[1], "bob")
+	h.Ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{first, second}})
+	h.SignIn(t, connection, users[1], "bob")
 	third.Reason = "token_time"
-	h.ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{third}})
+	h.Ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{third}})
 
 	const ann, bob = "signed_in ann@acme.example ", "signed_in bob@acme.example "
 	const unknown, inactive, late = "refused  not_provisioned4F2A9C01", "refused bob@acme.example inactive0000FFFF", "refused  token_time"
@@ -64,21 +65,21 @@ func TestSignIns(t *testing.T) {
 	if got := h.signIns(t, string(elsewhere.Organization), api.SignInQuery{}); !slices.Equal(got, []string{"signed_in ann@other.example "}) {
 		t.Errorf("the other organization has %q", got)
 	}
-	run(t, h, api.Do.DeleteUser, at(org, users[1]))
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, users[1]))
 	if got := h.signIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF"}) {
 		t.Errorf("of a deleted user %q", got)
 	}
 	for _, token := range []string{"AAAA", "%", "MS4xLjE"} {
-		refused(t, h, api.Do.ListSignIns, at(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRefusal(t, h, api.Do.ListSignIns, apitest.At(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})
 	}
-	refused(t, h, api.Do.ListSignIns, at(org), directory.KindInvalid, "page_size", api.SignInQuery{Paging: api.Paging{PageSize: 201}})
-	refused(t, h, api.Do.ListSignIns, at("nowhere"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.ListSignIns, apitest.At(org), directory.KindInvalid, "page_size", api.SignInQuery{Paging: api.Paging{PageSize: 201}})
+	apitest.WantRefusal(t, h, api.Do.ListSignIns, apitest.At("nowhere"), directory.KindNotFound, "")
 }
 
 // Somebody who breaks glass is found by the address.
 func TestSignIns_byAddress(t *testing.T) {
 	h := newHarness(t)
-	org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, BreakGlass: []string{"glass@acme.example"},
 	}}).ID
 	h.signInLocal(t, org, "root@acme.example")

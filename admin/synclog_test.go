@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -13,7 +14,7 @@ import (
 
 func TestListSyncLog(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	const document = `{"userName":"Ann@a.example"}`
 	rows := []directory.SyncRow{
 		{Actor: "token:1", Resource: "User", ID: "u1", Name: "Ann@a.example", Changed: true, Document: document},
@@ -21,7 +22,7 @@ func TestListSyncLog(t *testing.T) {
 		{Actor: "token:1", Resource: "Group", ID: "g1", Name: "Staff", Status: 409, Detail: "taken", Document: document},
 		{Actor: "token:1", Status: 400, Detail: "no JSON", Document: document},
 	}
-	h.ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
+	h.Ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
 	for name, test := range map[string]struct {
 		query api.SyncQuery
 		want  string
@@ -40,15 +41,15 @@ func TestListSyncLog(t *testing.T) {
 		for _, size := range []int{1, 2, 50} {
 			t.Run(fmt.Sprint(name, " by ", size), func(t *testing.T) {
 				seen := ""
-				turn(size, func(p api.Paging) api.NextPage {
+				apitest.EachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
-					page := run(t, h, api.Do.ListSyncLog, at(org), test.query)
+					page := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org), test.query)
 					if page.Counts.Failures != 2 || page.Counts.Rows != 4 {
 						t.Fatalf("counts %+v", page.Counts)
 					}
 					for _, row := range page.Rows {
 						seen += row.ID[strings.Index(row.ID, ".")+1:]
-						whole := run(t, h, api.Do.GetSyncRow, at(org, row.ID))
+						whole := apitest.Run(t, h, api.Do.GetSyncRow, apitest.At(org, row.ID))
 						if row.Document != nil || string(whole.Document) != document || whole.Principal != "SCIM provisioning" {
 							t.Fatalf("row %+v is %+v", row, whole)
 						}
@@ -65,7 +66,7 @@ func TestListSyncLog(t *testing.T) {
 		}
 	}
 	for _, id := range []string{"", "1", "x.y", "01.0", "1.0.0", "99999999999999999999.0", "1.-1", "999.0"} {
-		refused(t, h, api.Do.GetSyncRow, at(org, id), directory.KindNotFound, "")
+		apitest.WantRefusal(t, h, api.Do.GetSyncRow, apitest.At(org, id), directory.KindNotFound, "")
 	}
-	refused(t, h, api.Do.ListSyncLog, at(org), directory.KindInvalid, "page_token", api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
+	apitest.WantRefusal(t, h, api.Do.ListSyncLog, apitest.At(org), directory.KindInvalid, "page_token", api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
 }

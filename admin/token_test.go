@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/seal"
@@ -13,31 +14,31 @@ import (
 
 func TestToken(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	soon := time.Now().Add(time.Hour)
-	token := run(t, h, api.Do.CreateScimToken, at(org), api.NewScimToken{Name: "Okta", Expires: &soon})
+	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "Okta", Expires: &soon})
 	text := string(token.Token)
 	if region, ok := seal.TokenRegion(text); !ok || region != "us" || !strings.HasSuffix(text, token.Hint) {
 		t.Fatalf("token of region %q with hint %q", region, token.Hint)
 	}
-	stored, ok := h.ledger.FSM.View().TokenByHash(seal.HashToken(text))
+	stored, ok := h.Ledger.FSM.View().TokenByHash(seal.HashToken(text))
 	if !ok || string(stored.ID) != token.ID || string(stored.Organization) != org || stored.Expires != directory.Time(soon.UnixMicro()) {
 		t.Fatalf("the ledger has %+v", stored)
 	}
-	run(t, h, api.Do.CreateScimToken, at(org), api.NewScimToken{Name: "Second"})
-	if tokens := run(t, h, api.Do.ListScimTokens, at(org)).Tokens; len(tokens) != 2 || tokens[0].Name != "Okta" || tokens[1].Name != "Second" {
+	apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "Second"})
+	if tokens := apitest.Run(t, h, api.Do.ListScimTokens, apitest.At(org)).Tokens; len(tokens) != 2 || tokens[0].Name != "Okta" || tokens[1].Name != "Second" {
 		t.Fatalf("listed %v", tokens)
 	}
-	run(t, h, api.Do.RevokeScimToken, at(org, token.ID))
-	refused(t, h, api.Do.RevokeScimToken, at(org, token.ID), directory.KindNotFound, "")
-	if _, ok := h.ledger.FSM.View().TokenByHash(seal.HashToken(text)); ok {
+	apitest.Run(t, h, api.Do.RevokeScimToken, apitest.At(org, token.ID))
+	apitest.WantRefusal(t, h, api.Do.RevokeScimToken, apitest.At(org, token.ID), directory.KindNotFound, "")
+	if _, ok := h.Ledger.FSM.View().TokenByHash(seal.HashToken(text)); ok {
 		t.Fatal("a revoked token is still there")
 	}
 }
 
 func TestToken_refusals(t *testing.T) {
 	h := newHarness(t)
-	org, other := h.organization(t, "acme"), h.organization(t, "other")
+	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
 	past := time.Now().Add(-time.Second)
 	for name, test := range map[string]struct {
 		org   string
@@ -52,18 +53,18 @@ func TestToken_refusals(t *testing.T) {
 		"unknown owner": {"nobody", api.NewScimToken{Name: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refused(t, h, api.Do.CreateScimToken, at(test.org), test.kind, test.field, test.in)
+			apitest.WantRefusal(t, h, api.Do.CreateScimToken, apitest.At(test.org), test.kind, test.field, test.in)
 		})
 	}
-	token := run(t, h, api.Do.CreateScimToken, at(org), api.NewScimToken{Name: "x"})
-	refused(t, h, api.Do.RevokeScimToken, at(other, token.ID), directory.KindNotFound, "")
+	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "x"})
+	apitest.WantRefusal(t, h, api.Do.RevokeScimToken, apitest.At(other, token.ID), directory.KindNotFound, "")
 }
 
 func TestToken_bound(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	for i := range directory.MaxTokens {
-		run(t, h, api.Do.CreateScimToken, at(org), api.NewScimToken{Name: fmt.Sprint(i)})
+		apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: fmt.Sprint(i)})
 	}
-	refused(t, h, api.Do.CreateScimToken, at(org), directory.KindTooLarge, "", api.NewScimToken{Name: "one more"})
+	apitest.WantRefusal(t, h, api.Do.CreateScimToken, apitest.At(org), directory.KindTooLarge, "", api.NewScimToken{Name: "one more"})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -15,7 +16,7 @@ import (
 
 // user puts a user of a source into the ledger and returns the id.
 func (h *harness) user(org string, source directory.Source, name, email string) string {
-	h.ledger.Must(directory.OrganizationID(org), &command.CreateUser{
+	h.Ledger.Must(directory.OrganizationID(org), &command.CreateUser{
 		ID: directory.ResourceID(name + "-id"), Source: source, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: directory.Fold(name), DisplayName: name, Emails: []string{email},
 			Attributes: `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + name + `"}`,
@@ -26,20 +27,20 @@ func (h *harness) user(org string, source directory.Source, name, email string) 
 
 func TestInviteUser(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	made := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: " Ann@Acme.example ", DisplayName: "Ann"})
-	got := run(t, h, api.Do.GetUser, at(org, made.ID))
+	org := h.CreateOrganization(t, "acme")
+	made := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: " Ann@Acme.example ", DisplayName: "Ann"})
+	got := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, made.ID))
 	if got.UserName != "Ann@Acme.example" || got.Emails[0] != "ann@acme.example" || got.Source != "invited" ||
 		!got.Active || got.DisplayName != "Ann" || got.Modified != made.Modified {
 		t.Fatalf("got %+v", got)
 	}
-	stored, _ := h.stored(org).User(directory.ResourceID(made.ID))
+	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(made.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
 	if err != nil || schema.String(person, "userName") != "Ann@Acme.example" || string(schema.Encode(schema.User(), person)) != stored.Attributes.Text() {
 		t.Fatalf("no canonical document: %s, %v", stored.Attributes.Text(), err)
 	}
-	rows := run(t, h, api.Do.ListSyncLog, at(org), api.SyncQuery{User: "ANN@acme.example"}).Rows
-	if len(rows) != 1 || rows[0].Method != "POST" || rows[0].Principal != actor {
+	rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org), api.SyncQuery{User: "ANN@acme.example"}).Rows
+	if len(rows) != 1 || rows[0].Method != "POST" || rows[0].Principal != apitest.Actor {
 		t.Fatalf("logged %+v", rows)
 	}
 	for name, test := range map[string]struct {
@@ -55,31 +56,33 @@ func TestInviteUser(t *testing.T) {
 		"long name":    {org, api.NewUser{Email: "b@b.example", DisplayName: strings.Repeat("a", 201)}, directory.KindInvalid, "display_name"},
 		"organization": {"nobody", api.NewUser{Email: "b@b.example"}, directory.KindNotFound, ""},
 	} {
-		t.Run(name, func(t *testing.T) { refused(t, h, api.Do.InviteUser, at(test.org), test.kind, test.field, test.in) })
+		t.Run(name, func(t *testing.T) {
+			apitest.WantRefusal(t, h, api.Do.InviteUser, apitest.At(test.org), test.kind, test.field, test.in)
+		})
 	}
 }
 
 // as is somebody of the organization with an authority.
 func as(authority api.Authority, place ...string) api.At {
-	who := asOwner(place...)
+	who := apitest.AsOwner(place...)
 	who.Authority = authority
 	return who
 }
 
 func TestInviteUser_withAccess(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	payments := run(t, h, api.Do.CreateTeam, at(org), api.TeamFields{Name: "Payments"})
+	org := h.CreateOrganization(t, "acme")
+	payments := apitest.Run(t, h, api.Do.CreateTeam, apitest.At(org), api.TeamFields{Name: "Payments"})
 	soon, past := time.Now().Add(time.Hour), time.Now().Add(-time.Hour)
-	ann := run(t, h, api.Do.InviteUser, as(api.Administrator, org), api.NewUser{
+	ann := apitest.Run(t, h, api.Do.InviteUser, as(api.Administrator, org), api.NewUser{
 		Email: "ann@acme.example", Role: "administrator", Expires: &soon,
 		Teams: []api.InvitedTeam{{Team: "PAYMENTS", Role: "administrator"}, {Team: payments.ID}},
 	})
-	got := run(t, h, api.Do.GetUser, at(org, ann.ID))
+	got := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, ann.ID))
 	if got.Invitation == nil || ann.Invitation == nil || !got.Invitation.Expires.Equal(*ann.Invitation.Expires) || got.Invitation.Sent != ann.Invitation.Sent {
 		t.Fatalf("invited %+v, then %+v", ann.Invitation, got.Invitation)
 	}
-	if access := run(t, h, api.Do.GetUserAccess, at(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 || access.Teams[0].Role != "member" {
+	if access := apitest.Run(t, h, api.Do.GetUserAccess, apitest.At(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 || access.Teams[0].Role != "member" {
 		t.Errorf("what is named last counts: %+v", access)
 	}
 	for name, test := range map[string]struct {
@@ -97,56 +100,56 @@ func TestInviteUser_withAccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.in.Email = "bob@acme.example"
-			refused(t, h, api.Do.InviteUser, as(test.who, org), test.kind, test.field, test.in)
+			apitest.WantRefusal(t, h, api.Do.InviteUser, as(test.who, org), test.kind, test.field, test.in)
 		})
 	}
-	run(t, h, api.Do.InviteUser, as(api.Owner, org), api.NewUser{Email: "bob@acme.example", Role: "owner"})
+	apitest.Run(t, h, api.Do.InviteUser, as(api.Owner, org), api.NewUser{Email: "bob@acme.example", Role: "owner"})
 }
 
 // Whom the identity provider deactivated an owner invites again, and says so.
 func TestInviteUser_afterTheProvider(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	gone := h.user(org, directory.SourceSCIM, "ann@acme.example", "ann@acme.example")
-	stored, _ := h.stored(org).User(directory.ResourceID(gone))
-	h.ledger.Must(directory.OrganizationID(org), &command.ReplaceUser{ID: stored.ID, UserFields: command.UserFields{
+	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(gone))
+	h.Ledger.Must(directory.OrganizationID(org), &command.ReplaceUser{ID: stored.ID, UserFields: command.UserFields{
 		UserName: stored.UserName, UserNameKey: stored.UserNameKey, Emails: stored.Emails, Attributes: stored.Attributes.Text(),
 	}})
 	ann := api.NewUser{Email: "ann@acme.example"}
-	refused(t, h, api.Do.InviteUser, as(api.Owner, org), directory.KindConflict, "confirm", ann)
+	apitest.WantRefusal(t, h, api.Do.InviteUser, as(api.Owner, org), directory.KindConflict, "confirm", ann)
 	ann.Confirm = true
-	refused(t, h, api.Do.InviteUser, as(api.Administrator, org), directory.KindForbidden, "confirm", ann)
-	run(t, h, api.Do.InviteUser, as(api.Owner, org), ann)
-	refused(t, h, api.Do.InviteUser, as(api.Owner, org), directory.KindConflict, "userName", ann)
+	apitest.WantRefusal(t, h, api.Do.InviteUser, as(api.Administrator, org), directory.KindForbidden, "confirm", ann)
+	apitest.Run(t, h, api.Do.InviteUser, as(api.Owner, org), ann)
+	apitest.WantRefusal(t, h, api.Do.InviteUser, as(api.Owner, org), directory.KindConflict, "userName", ann)
 }
 
 func TestSendInvitation(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann@acme.example"})
-	boss := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "boss@acme.example", Role: "owner"})
-	refused(t, h, api.Do.SendInvitation, at(org, ann.ID), directory.KindConflict, "")
-	h.ledger.Advance(2 * time.Minute)
-	end := h.ledger.Now().Add(time.Hour)
-	if again := run(t, h, api.Do.SendInvitation, as(api.Administrator, org, ann.ID), api.InvitationAgain{Expires: &end}); again.Invitation.Expires == nil {
+	org := h.CreateOrganization(t, "acme")
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"})
+	boss := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "boss@acme.example", Role: "owner"})
+	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, ann.ID), directory.KindConflict, "")
+	h.Ledger.Advance(2 * time.Minute)
+	end := h.Ledger.Now().Add(time.Hour)
+	if again := apitest.Run(t, h, api.Do.SendInvitation, as(api.Administrator, org, ann.ID), api.InvitationAgain{Expires: &end}); again.Invitation.Expires == nil {
 		t.Errorf("sent again: %+v", again.Invitation)
 	}
-	refused(t, h, api.Do.SendInvitation, at(org, ann.ID), directory.KindConflict, "")
-	refused(t, h, api.Do.SendInvitation, as(api.Administrator, org, boss.ID), directory.KindForbidden, "")
-	refused(t, h, api.Do.SendInvitation, at(org, "nobody"), directory.KindNotFound, "")
-	run(t, h, api.Do.ConvertUsers, at(org), api.UserConversion{IDs: []string{boss.ID}, To: "scim"})
-	refused(t, h, api.Do.SendInvitation, at(org, boss.ID), directory.KindConflict, "")
-	h.ledger.Advance(2 * time.Hour)
-	refused(t, h, api.Do.DeleteUser, at(org, "nobody"), directory.KindNotFound, "")
-	run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann@acme.example"}) // the place is free
+	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, ann.ID), directory.KindConflict, "")
+	apitest.WantRefusal(t, h, api.Do.SendInvitation, as(api.Administrator, org, boss.ID), directory.KindForbidden, "")
+	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, "nobody"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.ConvertUsers, apitest.At(org), api.UserConversion{IDs: []string{boss.ID}, To: "scim"})
+	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, boss.ID), directory.KindConflict, "")
+	h.Ledger.Advance(2 * time.Hour)
+	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, "nobody"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"}) // the place is free
 }
 
 // Pages of people by what follows from the facts: each person who passes, once, whatever the size of a page.
 func TestListUsers_byAccess(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.CreateRole, at(""), api.NewRole{ID: "billing", RoleFields: api.RoleFields{Name: "Billing"}})
-	team := run(t, h, api.Do.CreateTeam, at(org), api.TeamFields{Name: "Payments"})
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.CreateRole, apitest.At(""), api.NewRole{ID: "billing", RoleFields: api.RoleFields{Name: "Billing"}})
+	team := apitest.Run(t, h, api.Do.CreateTeam, apitest.At(org), api.TeamFields{Name: "Payments"})
 	for i := range 20 {
 		name := fmt.Sprintf("user-%02d", i)
 		source := directory.Source(i%2 + 1)
@@ -155,22 +158,22 @@ func TestListUsers_byAccess(t *testing.T) {
 		}
 		id := h.user(org, source, name, fmt.Sprintf("%c%02d@a.example", 'a'+i%2, i))
 		if i%4 == 0 {
-			run(t, h, api.Do.PutTeamMember, api.At{Caller: at(org).Caller, Organization: org, ID: team.ID, Below: id}, api.Given{})
+			apitest.Run(t, h, api.Do.PutTeamMember, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: team.ID, Below: id}, api.Given{})
 		}
 		if i%5 == 0 {
-			run(t, h, api.Do.GiveRole, api.At{Caller: at(org).Caller, Organization: org, ID: id, Below: "administrator"}, api.RoleGiven{})
+			apitest.Run(t, h, api.Do.GiveRole, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: id, Below: "administrator"}, api.RoleGiven{})
 		}
 		if i%6 == 0 {
-			run(t, h, api.Do.GiveRole, api.At{Caller: at(org).Caller, Organization: org, ID: id, Below: "billing"}, api.RoleGiven{})
+			apitest.Run(t, h, api.Do.GiveRole, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: id, Below: "billing"}, api.RoleGiven{})
 		}
 	}
-	for _, u := range run(t, h, api.Do.ListUsers, at(org), api.UserQuery{Role: "billing"}).Users {
+	for _, u := range apitest.Run(t, h, api.Do.ListUsers, apitest.At(org), api.UserQuery{Role: "billing"}).Users {
 		want := map[string]string{"user-00": "administrator", "user-06": "member", "user-12": "member", "user-18": "member"}
 		if u.Role != want[u.UserName] || !slices.Equal(u.Roles, []string{"billing"}) {
 			t.Errorf("%s is listed as %q with %q", u.UserName, u.Role, u.Roles)
 		}
 	}
-	for _, listed := range run(t, h, api.Do.ListTeams, at(org), api.TeamQuery{Names: true}).Teams {
+	for _, listed := range apitest.Run(t, h, api.Do.ListTeams, apitest.At(org), api.TeamQuery{Names: true}).Teams {
 		if listed.ID != team.ID || listed.Name != "Payments" || listed.Members != 0 {
 			t.Errorf("a team to choose: %+v", listed)
 		}
@@ -203,9 +206,9 @@ func TestListUsers_byAccess(t *testing.T) {
 		for _, size := range []int{1, 3, 200} {
 			t.Run(fmt.Sprint(name, " by ", size), func(t *testing.T) {
 				var seen []string
-				turn(size, func(p api.Paging) api.NextPage {
+				apitest.EachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
-					page := run(t, h, api.Do.ListUsers, at(org), test.query)
+					page := apitest.Run(t, h, api.Do.ListUsers, apitest.At(org), test.query)
 					for _, u := range page.Users {
 						seen = append(seen, u.UserName)
 					}
@@ -217,13 +220,13 @@ func TestListUsers_byAccess(t *testing.T) {
 			})
 		}
 	}
-	refused(t, h, api.Do.ListUsers, at(org), directory.KindInvalid, "team", api.UserQuery{Team: "Support"})
-	refused(t, h, api.Do.ListUsers, at(org), directory.KindInvalid, "role", api.UserQuery{Role: "king"})
+	apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At(org), directory.KindInvalid, "team", api.UserQuery{Team: "Support"})
+	apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At(org), directory.KindInvalid, "role", api.UserQuery{Role: "king"})
 }
 
 func TestListUsers(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	for i := range 7 {
 		h.user(org, directory.Source(i%3+1), fmt.Sprintf("user-%d", i), fmt.Sprintf("u%d@a.example", i))
 	}
@@ -240,9 +243,9 @@ func TestListUsers(t *testing.T) {
 		for _, size := range []int{1, 2, 3, 200} {
 			t.Run(fmt.Sprint(name, " by ", size), func(t *testing.T) {
 				var seen []string
-				turn(size, func(p api.Paging) api.NextPage {
+				apitest.EachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
-					page := run(t, h, api.Do.ListUsers, at(org), test.query)
+					page := apitest.Run(t, h, api.Do.ListUsers, apitest.At(org), test.query)
 					for _, u := range page.Users {
 						seen = append(seen, u.UserName)
 					}
@@ -255,51 +258,51 @@ func TestListUsers(t *testing.T) {
 		}
 	}
 	for _, token := range []string{"?", "zz", "MS4", "OS4x", "MS4xLjE", "LTEuMQ"} {
-		refused(t, h, api.Do.ListUsers, at(org), directory.KindInvalid, "page_token", api.UserQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At(org), directory.KindInvalid, "page_token", api.UserQuery{Paging: api.Paging{PageToken: token}})
 	}
-	refused(t, h, api.Do.ListUsers, at("nobody"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At("nobody"), directory.KindNotFound, "")
 }
 
 func TestDeleteUser(t *testing.T) {
 	h := newHarness(t)
-	org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID
 	provisioned := h.user(org, directory.SourceSCIM, "idp", "idp@a.example")
 	root := h.user(org, directory.SourceRoot, "root", "root@a.example")
 	ann := h.user(org, directory.SourceInvited, "ann", "ann@a.example")
 	bob := h.user(org, directory.SourceInvited, "bob", "bob@a.example")
-	refused(t, h, api.Do.DeleteUser, at(org, provisioned), directory.KindConflict, "")
-	refused(t, h, api.Do.DeleteUser, at(org, root), directory.KindConflict, "", api.UserDeletion{Erase: true})
-	run(t, h, api.Do.DeleteUser, at(org, bob), api.UserDeletion{Erase: true})
-	refused(t, h, api.Do.GetUser, at(org, bob), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, provisioned), directory.KindConflict, "")
+	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, root), directory.KindConflict, "", api.UserDeletion{Erase: true})
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, bob), api.UserDeletion{Erase: true})
+	apitest.WantRefusal(t, h, api.Do.GetUser, apitest.At(org, bob), directory.KindNotFound, "")
 
-	run(t, h, api.Do.DeleteUser, at(org, ann))
-	refused(t, h, api.Do.DeleteUser, at(org, ann), directory.KindNotFound, "")
-	if gone := run(t, h, api.Do.GetUser, at(org, ann)).Deleted; gone == nil || gone.Actor != actor || gone.Expires == nil {
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, ann))
+	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, ann), directory.KindNotFound, "")
+	if gone := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, ann)).Deleted; gone == nil || gone.Actor != apitest.Actor || gone.Expires == nil {
 		t.Fatalf("deleted %+v", gone)
 	}
-	if back := run(t, h, api.Do.RestoreUser, at(org, ann)); back.Deleted != nil || back.UserName != "ann" {
+	if back := apitest.Run(t, h, api.Do.RestoreUser, apitest.At(org, ann)); back.Deleted != nil || back.UserName != "ann" {
 		t.Fatalf("restored %+v", back)
 	}
-	refused(t, h, api.Do.RestoreUser, at(org, ann), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.RestoreUser, apitest.At(org, ann), directory.KindNotFound, "")
 
-	run(t, h, api.Do.DeleteUser, at(org, ann))
-	run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "other@a.example"})
-	run(t, h, api.Do.EraseUser, at(org, ann))
-	refused(t, h, api.Do.EraseUser, at(org, ann), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, ann))
+	apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "other@a.example"})
+	apitest.Run(t, h, api.Do.EraseUser, apitest.At(org, ann))
+	apitest.WantRefusal(t, h, api.Do.EraseUser, apitest.At(org, ann), directory.KindNotFound, "")
 }
 
 func TestListDeletedUsers(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	var want, seen []string
 	for i := range 5 {
 		id := h.user(org, directory.SourceInvited, fmt.Sprintf("user-%d", i), "x@a.example")
-		run(t, h, api.Do.DeleteUser, at(org, id))
+		apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, id))
 		want = append(want, id)
 	}
 	slices.Reverse(want)
-	turn(2, func(p api.Paging) api.NextPage {
-		page := run(t, h, api.Do.ListDeletedUsers, at(org), p)
+	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+		page := apitest.Run(t, h, api.Do.ListDeletedUsers, apitest.At(org), p)
 		for _, u := range page.Users {
 			seen = append(seen, u.ID)
 		}
@@ -308,12 +311,12 @@ func TestListDeletedUsers(t *testing.T) {
 	if !slices.Equal(seen, want) {
 		t.Fatalf("saw %v, want %v", seen, want)
 	}
-	refused(t, h, api.Do.ListDeletedUsers, at(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "eA"})
+	apitest.WantRefusal(t, h, api.Do.ListDeletedUsers, apitest.At(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "eA"})
 }
 
 func TestConvertUsers(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	ann := h.user(org, directory.SourceInvited, "ann", "ann@a.example")
 	idp := h.user(org, directory.SourceSCIM, "idp", "idp@a.example")
 	root := h.user(org, directory.SourceRoot, "root", "root@a.example")
@@ -331,41 +334,41 @@ func TestConvertUsers(t *testing.T) {
 		"many":       {make([]string, directory.MaxConvert+1), "scim", directory.KindTooLarge, "ids"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refused(t, h, api.Do.ConvertUsers, at(org), test.kind, test.field, api.UserConversion{IDs: test.ids, To: test.to})
+			apitest.WantRefusal(t, h, api.Do.ConvertUsers, apitest.At(org), test.kind, test.field, api.UserConversion{IDs: test.ids, To: test.to})
 		})
 	}
-	if n := run(t, h, api.Do.ConvertUsers, at(org), api.UserConversion{IDs: []string{ann, idp, ann}, To: "scim"}).Converted; n != 1 {
+	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.At(org), api.UserConversion{IDs: []string{ann, idp, ann}, To: "scim"}).Converted; n != 1 {
 		t.Fatalf("converted %d", n)
 	}
-	if u := run(t, h, api.Do.GetUser, at(org, ann)); u.Source != "scim" {
+	if u := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, ann)); u.Source != "scim" {
 		t.Fatalf("%+v", u)
 	}
-	if n := run(t, h, api.Do.ConvertUsers, at(org), api.UserConversion{IDs: []string{ann}, To: "scim"}).Converted; n != 0 {
+	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.At(org), api.UserConversion{IDs: []string{ann}, To: "scim"}).Converted; n != 0 {
 		t.Fatalf("converted %d again", n)
 	}
-	if log := run(t, h, api.Do.ListSyncLog, at(org)).Rows; len(log) != 2 || log[0].Outcome != "noop" || log[1].Method != "convert" {
+	if log := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org)).Rows; len(log) != 2 || log[0].Outcome != "noop" || log[1].Method != "convert" {
 		t.Fatalf("logged %+v", log)
 	}
 }
 
 func TestRenameUsers(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	h.user(org, directory.SourceInvited, "ann", "ann@a.example")
 	h.user(org, directory.SourceSCIM, "bob", "bob@a.example")
 	twin := h.user(org, directory.SourceInvited, "twin", "bob@a.example")
 	h.user(org, directory.SourceRoot, "root", "root@a.example")
-	plan := run(t, h, api.Do.RenameUsers, at(org), api.UserRenaming{DryRun: true})
+	plan := apitest.Run(t, h, api.Do.RenameUsers, apitest.At(org), api.UserRenaming{DryRun: true})
 	if plan.Count != 2 || len(plan.Renames) != 2 || plan.CollisionCount != 1 || plan.Collisions[0].Address != "bob@a.example" {
 		t.Fatalf("planned %+v", plan)
 	}
-	refused(t, h, api.Do.RenameUsers, at(org), directory.KindConflict, "userName")
-	run(t, h, api.Do.DeleteUser, at(org, twin), api.UserDeletion{Erase: true})
-	if done := run(t, h, api.Do.RenameUsers, at(org)); len(done.Renames) != 2 {
+	apitest.WantRefusal(t, h, api.Do.RenameUsers, apitest.At(org), directory.KindConflict, "userName")
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, twin), api.UserDeletion{Erase: true})
+	if done := apitest.Run(t, h, api.Do.RenameUsers, apitest.At(org)); len(done.Renames) != 2 {
 		t.Fatalf("renamed %+v", done)
 	}
 	for _, name := range []string{"ann@a.example", "bob@a.example", "root"} {
-		if _, ok := h.stored(org).UserByName(name); !ok {
+		if _, ok := h.StoredOrganization(org).UserByName(name); !ok {
 			t.Errorf("nobody is called %s", name)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/scim/schema"
@@ -23,32 +24,32 @@ func changes(t *testing.T, text string) (patch api.Patch[api.UserChange]) {
 // The address of an invited person is also their user name, and their name where nobody gave them one.
 func TestUpdateUser_address(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann@acme.example"})
-	got := run(t, h, api.Do.UpdateUser, as(api.Administrator, org, ann.ID), changes(t, `{"email":" Ann.Lee@Acme.example "}`))
+	org := h.CreateOrganization(t, "acme")
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"})
+	got := apitest.Run(t, h, api.Do.UpdateUser, as(api.Administrator, org, ann.ID), changes(t, `{"email":" Ann.Lee@Acme.example "}`))
 	if got.UserName != "Ann.Lee@Acme.example" || fmt.Sprint(got.Emails) != "[ann.lee@acme.example]" || got.DisplayName != got.UserName || got.Invitation == nil {
 		t.Errorf("moved: %+v", got)
 	}
-	stored, _ := h.stored(org).User(directory.ResourceID(ann.ID))
+	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
 	if err != nil || schema.String(person, "userName") != got.UserName || fmt.Sprint(schema.Emails(person)) != "[Ann.Lee@Acme.example]" {
 		t.Errorf("her document is %s, %v", stored.Attributes, err)
 	}
-	if again := run(t, h, api.Do.UpdateUser, at(org, ann.ID), changes(t, `{"email":"ann.lee@acme.example","display_name":"Ann"}`)); again.DisplayName != "Ann" || again.UserName != got.UserName {
+	if again := apitest.Run(t, h, api.Do.UpdateUser, apitest.At(org, ann.ID), changes(t, `{"email":"ann.lee@acme.example","display_name":"Ann"}`)); again.DisplayName != "Ann" || again.UserName != got.UserName {
 		t.Errorf("the same address, another name: %+v", again)
 	}
 	kim := h.user(org, directory.SourceJIT, "kim", "kim@acme.example")
-	if moved := run(t, h, api.Do.UpdateUser, at(org, kim), changes(t, `{"email":"kim.lee@acme.example"}`)); moved.UserName != "kim" || moved.Emails[0] != "kim.lee@acme.example" {
+	if moved := apitest.Run(t, h, api.Do.UpdateUser, apitest.At(org, kim), changes(t, `{"email":"kim.lee@acme.example"}`)); moved.UserName != "kim" || moved.Emails[0] != "kim.lee@acme.example" {
 		t.Errorf("a user name that is no address stays: %+v", moved)
 	}
 }
 
 func TestUpdateUser_addressRefused(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann@acme.example"}).ID
-	boss := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "boss@acme.example", Role: "owner"}).ID
-	other := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "al@acme.example", Role: "administrator"}).ID
+	org := h.CreateOrganization(t, "acme")
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"}).ID
+	boss := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "boss@acme.example", Role: "owner"}).ID
+	other := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "al@acme.example", Role: "administrator"}).ID
 	h.user(org, directory.SourceSCIM, "sam", "sam@acme.example")
 	for name, test := range map[string]struct {
 		who     api.Authority
@@ -68,23 +69,23 @@ func TestUpdateUser_addressRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, as(test.who, org, test.id), changes(t, `{"email":"`+test.address+`"}`))
-			wantError(t, err, test.kind, test.field)
+			apitest.WantError(t, err, test.kind, test.field)
 		})
 	}
-	run(t, h, api.Do.GiveRole, api.At{Caller: at(org).Caller, Organization: org, ID: ann, Below: "owner"}, api.RoleGiven{})
-	run(t, h, api.Do.UpdateUser, as(api.Owner, org, boss), changes(t, `{"email":"chief@acme.example"}`))
+	apitest.Run(t, h, api.Do.GiveRole, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: ann, Below: "owner"}, api.RoleGiven{})
+	apitest.Run(t, h, api.Do.UpdateUser, as(api.Owner, org, boss), changes(t, `{"email":"chief@acme.example"}`))
 }
 
 // Of several who want one address at the same time one gets it.
 func TestUpdateUser_addressOnce(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	var all sync.WaitGroup
 	errs := make([]error, 8)
 	for i := range errs {
-		id := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: fmt.Sprintf("p%d@acme.example", i)}).ID
+		id := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: fmt.Sprintf("p%d@acme.example", i)}).ID
 		patch := changes(t, `{"email":"one@acme.example"}`)
-		all.Go(func() { _, errs[i] = api.Run(t.Context(), h.Service, api.Do.UpdateUser, at(org, id), patch) })
+		all.Go(func() { _, errs[i] = api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.At(org, id), patch) })
 	}
 	all.Wait()
 	got := 0
@@ -92,7 +93,7 @@ func TestUpdateUser_addressOnce(t *testing.T) {
 		if err == nil {
 			got++
 		} else {
-			wantError(t, err, directory.KindConflict, "email")
+			apitest.WantError(t, err, directory.KindConflict, "email")
 		}
 	}
 	if got != 1 {

@@ -4,14 +4,15 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
 func TestUpdateUser_onlyOwnersActivate(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann@acme.example"}).ID
+	org := h.CreateOrganization(t, "acme")
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"}).ID
 	refused := func(who api.Authority, patch string, want directory.Kind) {
 		t.Helper()
 		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, as(who, org, ann), changes(t, patch)); directory.KindOf(err) != want {
@@ -19,16 +20,16 @@ func TestUpdateUser_onlyOwnersActivate(t *testing.T) {
 		}
 	}
 	refused(api.Administrator, `{"active":false}`, directory.KindForbidden)
-	run(t, h, api.Do.UpdateUser, as(api.Owner, org, ann), changes(t, `{"active":false}`))
-	if renamed := run(t, h, api.Do.UpdateUser, as(api.Administrator, org, ann), changes(t, `{"display_name":"Ann"}`)); renamed.Active {
+	apitest.Run(t, h, api.Do.UpdateUser, as(api.Owner, org, ann), changes(t, `{"active":false}`))
+	if renamed := apitest.Run(t, h, api.Do.UpdateUser, as(api.Administrator, org, ann), changes(t, `{"display_name":"Ann"}`)); renamed.Active {
 		t.Error("a change of the name has activated her")
 	}
-	if stored, _ := h.stored(org).User(directory.ResourceID(ann)); !strings.Contains(stored.Attributes.Text(), `"active":false`) {
+	if stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann)); !strings.Contains(stored.Attributes.Text(), `"active":false`) {
 		t.Errorf("her document is %s", stored.Attributes.Text())
 	}
 	refused(api.Administrator, `{"active":true}`, directory.KindForbidden)
 	refused(api.Owner, `{"active":true,"email":"lee@acme.example"}`, directory.KindInvalid)
-	if !run(t, h, api.Do.UpdateUser, as(api.Owner, org, ann), changes(t, `{"active":true}`)).Active {
+	if !apitest.Run(t, h, api.Do.UpdateUser, as(api.Owner, org, ann), changes(t, `{"active":true}`)).Active {
 		t.Error("she is not active")
 	}
 }

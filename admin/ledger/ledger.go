@@ -167,3 +167,11 @@ func NotFound(what, id string) error {
 	const most = 128 // bytes that are repeated
 	return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", what, directory.Cut(id, most))
 }
+
+// RetryIfUnversioned is RetryIfStale where nobody said which version it is about; else the change has one try.
+func RetryIfUnversioned(version uint64, change func() error) error {
+	if version != 0 {
+		return change()
+	}
+	return RetryIfStale(change)
+}

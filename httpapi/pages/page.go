@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"domicile/admin"
+	"domicile/admin/connection"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
@@ -60,7 +61,7 @@ type Saying string
 
 // Trial is a sign-in that is only a test: a throw-away ledger, and the connection that is in force there.
 type Trial struct {
-	Ledger     *admin.Trial
+	Ledger     *connection.Trial
 	Of         string // id of the request or connection that is tested
 	Connection string
 }

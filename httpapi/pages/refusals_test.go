@@ -32,7 +32,7 @@ func TestRefusals_areTranslated(t *testing.T) {
 		}
 		return true
 	}, "*.go", "../../admin/access/*.go", "../../admin/*.go", "../../admin/ledger/*.go",
-		"../../admin/paging/*.go", "../../admin/disclosure/*.go",
+		"../../admin/paging/*.go", "../../admin/disclosure/*.go", "../../admin/connection/*.go", "../../admin/input/*.go",
 		"../../fsm/directory/*.go", "../../admin/webhook/*.go",
 		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go", "../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")

@@ -13,12 +13,12 @@ type attack struct {
 
 // The packages that have tests of attacks.
 const (
-	cluster = "cluster"
-	console = "console"
-	egress  = "egress"
-	e2e     = "test/e2e" // real processes: three nodes, or two regions
-	httpapi = "httpapi"  // two nodes over one ledger, a real provider and browser
-	oidc    = "oidc"
+	cluster    = "cluster"
+	connection = "admin/connection"
+	egress     = "egress"
+	e2e        = "test/e2e" // real processes: three nodes, or two regions
+	httpapi    = "httpapi"  // two nodes over one ledger, a real provider and browser
+	oidc       = "oidc"
 )
 
 // answers are subtests about what a provider answers in a sign-in, which begin with the number of the attack.
@@ -91,7 +91,7 @@ var cases = [...]attack{
 		{httpapi, "TestAttack38_authorities", 3}, {httpapi, "TestAttack38_insideTheDocument", 4},
 	}},
 	39: {"discovery or token endpoint that redirects", []proof{
-		answers(39, 1), discovery(39, 1), {egress, "TestAttack39_redirectIsNotFollowed", 1}, {console, "TestAttack39_discoveryRedirects", 1},
+		answers(39, 1), discovery(39, 1), {egress, "TestAttack39_redirectIsNotFollowed", 1}, {connection, "TestAttack39_discoveryRedirects", 1},
 		{httpapi, "TestAttack39_insideByRedirect", 4}, {httpapi, "TestAttack39_registrationByRedirect", 1},
 	}},
 	40: {"DNS answers that change between check and connection", []proof{
@@ -109,8 +109,8 @@ var cases = [...]attack{
 		{httpapi, "TestAttack43_keysChangeOrFail", 1}, {oidc, "TestAttack43_coldNode", 1}, {oidc, "TestAttack43_coldNodeHangs", 1},
 	}},
 	44: {"token endpoint changed under a kept secret", []proof{
-		{httpapi, "TestAttack44_secretStaysWithItsParty", 1}, {console, "TestAttack44_connectionKeepsNoSecretForAnother", 2},
-		{console, "TestAttack44_requestKeepsNoSecretForAnother", 3},
+		{httpapi, "TestAttack44_secretStaysWithItsParty", 1}, {connection, "TestAttack44_connectionKeepsNoSecretForAnother", 2},
+		{connection, "TestAttack44_requestKeepsNoSecretForAnother", 3},
 	}},
 	45: {"return addresses that leave the origin", []proof{
 		{oidc, "TestAttack45_returnTo", 1}, {oidc, "TestAttack45_browser", 1}, {httpapi, "TestAttack45_returnTo", 1},

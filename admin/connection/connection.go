@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/admin/input"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -109,18 +110,18 @@ func (s *Service) showConnection(o *state.Organization, c *directory.Connection)
 	}
 }
 
-// putConnection makes a connection (without an id) or replaces one. The issuer's discovery document is fetched at once, and the
+// Put makes a connection (without an id) or replaces one. The issuer's discovery document is fetched at once, and the
 // issuer is taken from it, see directory.AdoptIssuer. A kept client secret survives only while issuer and client id stay
 // the same: a secret is never shown to another party than the one it was given for. A new secret takes the place of the old
 // one at once; rotateSecret lets them overlap. Errors: KindInvalid with the field, KindNotFound, KindForbidden when the plan
 // does not include sign-in and the connection is enabled, KindConflict when another connection of the region has this client,
 // another enabled one of the organization names one of the domains, or trust is wanted and was not given.
-func (s *Service) putConnection(ctx context.Context, at api.At, in api.NewConnection) (api.Connection, error) {
+func (s *Service) Put(ctx context.Context, at api.At, in api.NewConnection) (api.Connection, error) {
 	r := registrationOf(&in.Registration, in.ClientSecret)
 	if err := r.complete(s.deps.Now()); err != nil {
 		return api.Connection{}, err
 	}
-	chosen := directory.Connection{Domains: collections.Map(in.Domains, foldDomain), Enabled: in.Enabled == nil || *in.Enabled}
+	chosen := directory.Connection{Domains: collections.Map(in.Domains, input.FoldDomain), Enabled: in.Enabled == nil || *in.Enabled}
 	if err := directory.ValidateDomains(chosen.Domains); err != nil {
 		return api.Connection{}, err
 	}
@@ -191,7 +192,7 @@ func (s *Service) mayPut(ctx context.Context, at api.At, enabled bool) error {
 // maySignIn checks that an organization's plan lets people sign in.
 func maySignIn(view *state.View, o *state.Organization, field string) error {
 	if allowed := view.Settings().Allows(o.Record().Plan); !allowed.SignIn {
-		return notInPlan(field, "sign-in", allowed.Name)
+		return input.NotInPlan(field, "sign-in", allowed.Name)
 	}
 	return nil
 }
@@ -349,12 +350,6 @@ func (s *Service) dropPreviousSecret(ctx context.Context, at api.At, _ api.None)
 	return api.None{}, err
 }
 
-// stopRequiringSSO lets invited people of an organization sign in without its identity provider again. Errors: KindNotFound.
-func (s *Service) stopRequiringSSO(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
-	at.Authority = api.Owner // as which an emergency address does this one thing
-	return s.changeOrganization(ctx, at, `{"sign_in":{"require_sso":false}}`)
-}
-
 // pinAlgorithm has a connection keep to the signing algorithm that its provider offered, or to the one that it keeps to and forget
 // the offer, or, where it is empty, to that of the next sign-in. Errors: KindNotFound, KindConflict for one that was not offered.
 func (s *Service) pinAlgorithm(ctx context.Context, at api.At, in api.AlgorithmChoice) (api.Connection, error) {
@@ -466,7 +461,7 @@ func (r *registration) complete(now time.Time) error {
 	if r.AuthMethod == "" {
 		r.AuthMethod = directory.AuthBasic
 	}
-	r.Issuer = authorityOf(r.Issuer)
+	r.Issuer = AuthorityOf(r.Issuer)
 	r.ClientID, r.ClientSecret = strings.TrimFunc(r.ClientID, text.IsBlank), trimSecret(r.ClientSecret)
 	fields := directory.Connection{Issuer: r.Issuer, ClientID: r.ClientID, ConnectionSettings: r.ConnectionSettings}
 	faults := []error{fields.Validate()}

@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"context"
@@ -32,9 +32,9 @@ type metadata struct {
 
 const wellKnown = "/.well-known/openid-configuration"
 
-// authorityOf returns the authority that somebody wrote down, without the space around it, and without the path of the
+// AuthorityOf returns the authority that somebody wrote down, without the space around it, and without the path of the
 // discovery document where its address was pasted.
-func authorityOf(text string) string {
+func AuthorityOf(text string) string {
 	text = strings.TrimSpace(text)
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }

@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func (s *Service) listProviders(ctx context.Context, _ api.At, in api.ProviderQu
 	if err != nil {
 		return api.Providers{}, err
 	}
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Providers{}, err
 	}

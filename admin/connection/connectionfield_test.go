@@ -1,4 +1,4 @@
-package admin_test
+package connection_test
 
 import (
 	"reflect"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -25,16 +26,16 @@ func says(t *testing.T, members map[string]any) api.Patch[api.NewConnectionReque
 // A request changes what was said in it and nothing else, also where the rest has changed between its review and the day on which it is put in force.
 func TestField_console01_requestChangesOnlyWhatItSays(t *testing.T) {
 	h, issuer, second := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
 	settings := func() (list []any) {
-		o := run(t, h, api.Do.GetOrganization, at(org))
+		o := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org))
 		return []any{o.BreakGlass, o.Phone}
 	}
 	before := settings()
 
 	// Another connection.
-	r := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), says(t, map[string]any{
+	r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), says(t, map[string]any{
 		"issuer": issuer.URL, "client_id": "domicile", "client_secret": "hush",
 	}))
 	for _, change := range r.Changes {
@@ -42,28 +43,28 @@ func TestField_console01_requestChangesOnlyWhatItSays(t *testing.T) {
 			t.Errorf("nobody chose %+v", change)
 		}
 	}
-	r = h.steps(t, r, intoForce...)
+	r = h.TakeSteps(t, r, intoForce...)
 	if got := settings(); !reflect.DeepEqual(got, before) {
 		t.Fatalf("the organization had %v and has %v", before, got)
 	}
 
 	// A change of one field, while everything else is changed beside it.
-	next := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), says(t, map[string]any{"connection": r.Connection, "scopes": []string{"groups"}}))
+	next := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), says(t, map[string]any{"connection": r.Connection, "scopes": []string{"groups"}}))
 	if want := []api.Change{{Field: "scopes", To: []string{"groups"}}}; !reflect.DeepEqual(next.Changes, want) {
 		t.Fatalf("it would change %+v", next.Changes)
 	}
-	next = h.steps(t, next, intoForce[:2]...)
-	run(t, h, api.Do.ReplaceConnection, at(org, r.Connection), api.NewConnection{
+	next = h.TakeSteps(t, next, intoForce[:2]...)
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, r.Connection), api.NewConnection{
 		Registration: api.Registration{
 			Name: "Headquarters", Issuer: second.URL, ClientID: "other", ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"},
 			JustInTime: true, Authoritative: true, AuthMethod: "client_secret_post",
 		},
 		ClientSecret: "hush hush", Domains: []string{"acme.example"},
 	})
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
-	between, want := settings(), run(t, h, api.Do.GetConnection, at(org, r.Connection))
-	h.steps(t, next, "activate")
-	got := run(t, h, api.Do.GetConnection, at(org, r.Connection))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
+	between, want := settings(), apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, r.Connection))
+	h.TakeSteps(t, next, "activate")
+	got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, r.Connection))
 	want.Scopes, want.Modified = []string{"groups"}, got.Modified
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the connection is %+v, want %+v", got, want)
@@ -77,9 +78,9 @@ func TestField_console01_requestChangesOnlyWhatItSays(t *testing.T) {
 // What release 0.5 stored said nothing of what its form did not show.
 func TestField_console01_requestOfTheReleaseBefore(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
-	_, err := h.ledger.Propose(t.Context(), command.Command{Organization: directory.OrganizationID(org), Payload: &command.PutConnectionRequest{
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
+	_, err := h.Ledger.Propose(t.Context(), command.Command{Organization: directory.OrganizationID(org), Payload: &command.PutConnectionRequest{
 		ID: "old", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
 			Issuer: issuer.URL, ClientID: "domicile", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
 		},
@@ -87,8 +88,8 @@ func TestField_console01_requestOfTheReleaseBefore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.steps(t, run(t, h, api.Do.GetConnectionRequest, at(org, "old")), intoForce...)
-	if o := run(t, h, api.Do.GetOrganization, at(org)); !slices.Equal(o.BreakGlass, []string{"it@acme.example"}) || !o.Phone.MayChange {
+	h.TakeSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, "old")), intoForce...)
+	if o := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); !slices.Equal(o.BreakGlass, []string{"it@acme.example"}) || !o.Phone.MayChange {
 		t.Errorf("the organization is %+v", o)
 	}
 }
@@ -96,8 +97,8 @@ func TestField_console01_requestOfTheReleaseBefore(t *testing.T) {
 // Emergency addresses are judged by the domains that the organization has together with those that the request brings.
 func TestField_console02_emergencyAddressInADomainOfTheOrganization(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"]}`))
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
 	for name, test := range map[string]struct {
 		domains, addresses []string
 		refused            bool
@@ -112,10 +113,10 @@ func TestField_console02_emergencyAddressInADomainOfTheOrganization(t *testing.T
 		t.Run(name, func(t *testing.T) {
 			in := says(t, map[string]any{"issuer": issuer.URL, "client_id": name, "client_secret": "hush", "domains": test.domains, "break_glass": test.addresses})
 			if test.refused {
-				refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindInvalid, "break_glass", in)
+				apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindInvalid, "break_glass", in)
 				return
 			}
-			if r := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), in); !slices.Equal(r.BreakGlass, test.addresses) {
+			if r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), in); !slices.Equal(r.BreakGlass, test.addresses) {
 				t.Errorf("%v", r.BreakGlass)
 			}
 		})
@@ -125,14 +126,14 @@ func TestField_console02_emergencyAddressInADomainOfTheOrganization(t *testing.T
 // After it was switched on a request says that the provider does not know the client, or refuses the new secret until it takes it.
 func TestField_console06_clientThatTheProviderRefuses(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	h.refuses = func(*directory.Connection) (newest, all bool) { return true, true }
-	r := h.request(t, org, wish(issuer), intoForce...)
+	org := h.CreateOrganization(t, "acme")
+	h.Refuses = func(*directory.Connection) (newest, all bool) { return true, true }
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce...)
 	if !r.Refused {
 		t.Error("the provider refuses the client, and nothing says so")
 	}
-	h.refuses = func(*directory.Connection) (newest, all bool) { return false, false }
-	if r = h.steps(t, r, "disable", "enable"); r.Refused {
+	h.Refuses = func(*directory.Connection) (newest, all bool) { return false, false }
+	if r = h.TakeSteps(t, r, "disable", "enable"); r.Refused {
 		t.Error("the provider knows the client")
 	}
 }
@@ -140,118 +141,118 @@ func TestField_console06_clientThatTheProviderRefuses(t *testing.T) {
 // A domain that leads to another connection is said when the request is first saved, by the name of that connection.
 func TestField_console07_domainOfAnotherConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	in := wish(issuer)
+	org := h.CreateOrganization(t, "acme")
+	in := apitest.NewConnectionRequest(issuer)
 	in.Name = "Headquarters"
-	first := h.request(t, org, in, intoForce...)
+	first := h.CreateRequest(t, org, in, intoForce...)
 	in.Name, in.ClientID = "", "second"
-	run(t, h, api.Do.CreateConnectionRequest, asOwner(org), saying(in)) // a program may know that it is free by then
+	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in)) // a program may know that it is free by then
 	in.FreeDomains = true
-	words := refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindConflict, "domains", saying(in))
+	words := apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "domains", apitest.FullPatch(in))
 	if !strings.Contains(words, `acme.example leads to the connection "Headquarters"`) || strings.Contains(words, first.Connection) {
 		t.Error(words)
 	}
 	in.Domains = nil
-	second := h.request(t, org, in)
+	second := h.CreateRequest(t, org, in)
 	in.Domains = []string{"acme.example"}
-	refused(t, h, api.Do.EditConnectionRequest, asOwner(org, second.ID), directory.KindConflict, "domains", saying(edit(in)))
+	apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict, "domains", apitest.FullPatch(edit(in)))
 	// Whose request is for that connection itself may name the domain.
 	in.Connection, in.ClientID = first.Connection, "domicile"
-	run(t, h, api.Do.CreateConnectionRequest, asOwner(org), saying(in))
+	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 }
 
 // While the provider refuses the newest secret, each look at the connection says so.
 func TestField_console10_refusedSecretIsSaidUntilItIsOver(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	id := h.request(t, org, wish(issuer), intoForce...).Connection
-	h.refuses = func(*directory.Connection) (newest, all bool) { return true, false }
+	org := h.CreateOrganization(t, "acme")
+	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce...).Connection
+	h.Refuses = func(*directory.Connection) (newest, all bool) { return true, false }
 	said := func(want bool) {
 		t.Helper()
-		if c := run(t, h, api.Do.GetConnection, asOwner(org, id)); c.Refused != want {
+		if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOwner(org, id)); c.Refused != want {
 			t.Errorf("refused is %v", c.Refused)
 		}
 	}
 	said(false) // there is only one
-	if !run(t, h, api.Do.RotateSecret, asOwner(org, id), api.NewSecret{Secret: "newer"}).Refused {
+	if !apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOwner(org, id), api.NewSecret{Secret: "newer"}).Refused {
 		t.Error("the new secret is refused, and the answer does not say so")
 	}
 	said(true)
 	said(true)
-	h.refuses = func(*directory.Connection) (newest, all bool) { return false, false }
+	h.Refuses = func(*directory.Connection) (newest, all bool) { return false, false }
 	said(false)
 }
 
 // An owner switches any connection of the organization off and on, and first sees which people could not sign in without it.
 func TestField_console15_ownerSwitchesAConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains":["acme.example"]}`))
-	byRequest := h.request(t, org, wish(issuer), intoForce...)
-	f := fields(issuer)
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
+	byRequest := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce...)
+	f := apitest.NewConnection(issuer)
 	f.ClientID, f.Domains = "operator's", nil
-	byOperator := run(t, h, api.Do.CreateConnection, at(org), f)
+	byOperator := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f)
 	for name, id := range map[string]string{"by request": byRequest.Connection, "by the operator": byOperator.ID} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, asOwner(org), api.SignInTrial{Connection: id}); err != nil {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.AsOwner(org), api.SignInTrial{Connection: id}); err != nil {
 				t.Fatal(err)
 			}
-			before := run(t, h, api.Do.GetConnection, asOwner(org, id))
+			before := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOwner(org, id))
 			for _, step := range []struct {
 				operation api.Operation[api.None, api.Connection]
 				on        bool
 			}{{api.Do.DisableConnection, false}, {api.Do.DisableConnection, false}, {api.Do.EnableConnection, true}, {api.Do.EnableConnection, true}} {
-				c := run(t, h, step.operation, asOwner(org, id))
+				c := apitest.Run(t, h, step.operation, apitest.AsOwner(org, id))
 				before.Enabled, before.Modified = step.on, c.Modified
 				if !reflect.DeepEqual(c, before) {
 					t.Fatalf("%+v, want %+v", c, before)
 				}
 				want := map[bool]string{true: "active", false: "disabled"}[step.on]
-				if r := run(t, h, api.Do.GetConnectionRequest, asOwner(org, byRequest.ID)); id == byRequest.Connection && r.State != want {
+				if r := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOwner(org, byRequest.ID)); id == byRequest.Connection && r.State != want {
 					t.Errorf("its request is %s", r.State)
 				}
 			}
 		})
 	}
-	refused(t, h, api.Do.DisableConnection, asOwner(org, "nothing"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.DisableConnection, apitest.AsOwner(org, "nothing"), directory.KindNotFound, "")
 
 	// A domain that went to another connection meanwhile stays there.
-	run(t, h, api.Do.DisableConnection, asOwner(org, byRequest.Connection))
+	apitest.Run(t, h, api.Do.DisableConnection, apitest.AsOwner(org, byRequest.Connection))
 	f.ClientSecret, f.Domains = "", []string{"acme.example"}
-	run(t, h, api.Do.ReplaceConnection, at(org, byOperator.ID), f)
-	refused(t, h, api.Do.EnableConnection, asOwner(org, byRequest.Connection), directory.KindConflict, "domains")
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, byOperator.ID), f)
+	apitest.WantRefusal(t, h, api.Do.EnableConnection, apitest.AsOwner(org, byRequest.Connection), directory.KindConflict, "domains")
 }
 
 // Connections have names: the one that somebody chose, or that of the provider, each once.
 func TestField_console15_connectionsHaveNames(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	var ids []string
 	host := strings.TrimPrefix(issuer.URL, "http://")
 	for _, test := range []struct{ client, name, want string }{
 		{"one", "", host}, {"two", "", host + " (2)"}, {"three", "Head quarters", "Head quarters"}, {"four", "", host + " (3)"},
 	} {
-		f := fields(issuer)
+		f := apitest.NewConnection(issuer)
 		f.ClientID, f.Name, f.Domains = test.client, test.name, nil
-		c := run(t, h, api.Do.CreateConnection, at(org), f)
+		c := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f)
 		if ids = append(ids, c.ID); c.Name != test.want {
 			t.Errorf("%s is called %q, want %q", test.client, c.Name, test.want)
 		}
 	}
-	f := fields(issuer)
+	f := apitest.NewConnection(issuer)
 	f.ClientID, f.Domains = "five", nil
 	for _, taken := range []string{"head Quarters", host + " (2)"} {
 		f.Name = taken
-		refused(t, h, api.Do.CreateConnection, at(org), directory.KindConflict, "name", f)
+		apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindConflict, "name", f)
 	}
 	// A client of release 0.5 replaces the connection and knows of no name.
 	f.Name, f.ClientID, f.ClientSecret = "", "three", ""
-	if c := run(t, h, api.Do.ReplaceConnection, at(org, ids[2]), f); c.Name != "Head quarters" {
+	if c := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, ids[2]), f); c.Name != "Head quarters" {
 		t.Errorf("the name is %q", c.Name)
 	}
 	// Who sends back what was shown chooses no name.
-	shown := run(t, h, api.Do.GetConnection, at(org, ids[1]))
-	r := run(t, h, api.Do.CreateConnectionRequest, asOwner(org), says(t, map[string]any{"connection": shown.ID, "name": shown.Name}))
+	shown := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, ids[1]))
+	r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), says(t, map[string]any{"connection": shown.ID, "name": shown.Name}))
 	if len(r.Changes) != 0 {
 		t.Errorf("%+v", r.Changes)
 	}

@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/admin/input"
 	"domicile/admin/ledger"
 	"domicile/admin/paging"
 	"domicile/fsm/command"
@@ -33,8 +34,8 @@ type connectionRequestFields struct {
 
 func connectionRequestFieldsOf(in *api.RequestFields) connectionRequestFields {
 	return connectionRequestFields{
-		registration: registrationOf(&in.Registration, in.ClientSecret), domains: collections.Map(in.Domains, foldDomain), breakGlass: collections.Map(in.BreakGlass, foldAddress),
-		phone: phoneOf(in.Phone), directorySync: in.DirectorySync, freeDomains: in.FreeDomains,
+		registration: registrationOf(&in.Registration, in.ClientSecret), domains: collections.Map(in.Domains, input.FoldDomain), breakGlass: collections.Map(in.BreakGlass, input.FoldAddress),
+		phone: input.PhonePolicy(in.Phone), directorySync: in.DirectorySync, freeDomains: in.FreeDomains,
 	}
 }
 
@@ -43,7 +44,7 @@ func inForceFor(o *state.Organization, request *directory.ConnectionRequest) (*d
 	active, _ := o.Connection(request.Connection)
 	inForce := directory.ChoicesInForce(active, o.Record())
 	fields := api.RequestFields{
-		Registration: showRegistration(inForce.Registration()), Domains: inForce.Domains, BreakGlass: inForce.BreakGlass, Phone: showPhone(inForce.Phone),
+		Registration: showRegistration(inForce.Registration()), Domains: inForce.Domains, BreakGlass: inForce.BreakGlass, Phone: input.PhonePolicyToAPI(inForce.Phone),
 	}
 	if active != nil {
 		fields.Name = connectionName(o, active)
@@ -51,8 +52,8 @@ func inForceFor(o *state.Organization, request *directory.ConnectionRequest) (*d
 	return inForce, fields
 }
 
-// over returns a request as it would be in force now: with what is there where it leaves that as it is.
-func over(o *state.Organization, request *directory.ConnectionRequest) *directory.ConnectionRequest {
+// EffectiveRequest returns a request as it would be in force now: with what is there where it leaves that as it is.
+func EffectiveRequest(o *state.Organization, request *directory.ConnectionRequest) *directory.ConnectionRequest {
 	active, _ := o.Connection(request.Connection)
 	whole := *request
 	whole.ConnectionRequestChoices = request.Over(directory.ChoicesInForce(active, o.Record()))
@@ -69,7 +70,7 @@ const (
 
 // showConnectionRequest compares a request with what is in force.
 func (s *Service) showConnectionRequest(o *state.Organization, r *directory.ConnectionRequest) api.ConnectionRequest {
-	r = over(o, r)
+	r = EffectiveRequest(o, r)
 	active, _ := o.Connection(r.Connection)
 	org, wanted := o.Record(), r.Registration()
 	registration := showRegistration(wanted)
@@ -77,7 +78,7 @@ func (s *Service) showConnectionRequest(o *state.Organization, r *directory.Conn
 	shown := api.ConnectionRequest{
 		ID: string(r.ID), Organization: api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name},
 		Connection: string(r.Connection), State: r.State.String(), Registration: registration, ClientSecret: secretOf(r, active),
-		BreakGlass: r.BreakGlass, Phone: showPhone(r.Phone), DirectorySync: r.DirectorySync, ConnectionSetup: s.showSetup(wanted), Note: r.Note, Author: r.Author,
+		BreakGlass: r.BreakGlass, Phone: input.PhonePolicyToAPI(r.Phone), DirectorySync: r.DirectorySync, ConnectionSetup: s.showSetup(wanted), Note: r.Note, Author: r.Author,
 		Reviewer: r.Reviewer, Created: r.Created.UTC(), Modified: r.Modified.UTC(), Version: r.Version,
 		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := domainClaimOf(o, name)
@@ -90,7 +91,7 @@ func (s *Service) showConnectionRequest(o *state.Organization, r *directory.Conn
 	return shown
 }
 
-// createConnectionRequest makes a draft of a request. The authority's discovery document is fetched at once, as by putConnection, and
+// createConnectionRequest makes a draft of a request. The authority's discovery document is fetched at once, as by Put, and
 // the domains are claimed. Errors: KindInvalid with the field, KindNotFound, KindForbidden when the plan does not include
 // sign-in, KindConflict when a domain is another organization's, another connection of the region has the client, or another
 // request for the connection is under way, KindTooLarge.
@@ -134,7 +135,7 @@ func (s *Service) createConnectionRequest(ctx context.Context, at api.At, in api
 }
 
 // editConnectionRequest changes what a request asks for; whatever its state was, it is a draft again. A kept client secret survives
-// only while issuer and client id stay the same, as by putConnection; an edit that would lose it is refused. Errors as of
+// only while issuer and client id stay the same, as by Put; an edit that would lose it is refused. Errors as of
 // createConnectionRequest, KindConflict for a request that is or was in force, and KindStale when the version that was read is not
 // the present one.
 func (s *Service) editConnectionRequest(ctx context.Context, at api.At, in api.Patch[api.ConnectionRequestEdit]) (api.ConnectionRequest, error) {
@@ -156,7 +157,7 @@ func (s *Service) editConnectionRequest(ctx context.Context, at api.At, in api.P
 	if err != nil {
 		return api.ConnectionRequest{}, err
 	}
-	err = untilFreshOr(said.Version, func() error {
+	err = ledger.RetryIfUnversioned(said.Version, func() error {
 		o, err := s.Organization(ctx, at)
 		if err != nil {
 			return err
@@ -345,11 +346,11 @@ func (s *Service) approveConnectionRequest(ctx context.Context, at api.At, in ap
 }
 
 func (s *Service) takeStep(ctx context.Context, at api.At, step directory.ConnectionRequestStep, in api.ConnectionRequestApproval) (api.ConnectionRequest, error) {
-	in.Note = typedNote(in.Note)
+	in.Note = input.NormalizeNote(in.Note)
 	if err := validateStep(step, &in); err != nil {
 		return api.ConnectionRequest{}, err
 	}
-	err := untilFreshOr(in.Version, func() error {
+	err := ledger.RetryIfUnversioned(in.Version, func() error {
 		view, o, err := s.Read(ctx, at)
 		if err != nil {
 			return err
@@ -396,20 +397,7 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 	if step == directory.StepApprove && in.Version == 0 {
 		return directory.Errorf(directory.KindInvalid, "version", "say which version of the request was reviewed")
 	}
-	return validateNote(in.Note, step == directory.StepReturn)
-}
-
-func typedNote(note string) string { return strings.TrimSpace(strings.ReplaceAll(note, "\r\n", "\n")) }
-
-// validateNote checks a reviewer's words.
-func validateNote(note string, required bool) error {
-	switch {
-	case len(note) > directory.MaxNote:
-		return directory.Errorf(directory.KindInvalid, "note", "a note has at most %d bytes", directory.MaxNote)
-	case required && note == "":
-		return directory.Errorf(directory.KindInvalid, "note", "say in a note what has to change")
-	}
-	return directory.ValidateText("note", strings.NewReplacer("\n", " ", "\t", " ").Replace(note))
+	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
 
 // trusted begins the note of an approval with trust, so that the audit log has it whatever follows.
@@ -515,7 +503,7 @@ func (s *Service) reviewConnectionRequests(ctx context.Context, _ api.At, in api
 	if after != "" && !ok {
 		return api.ConnectionRequests{}, paging.InvalidToken()
 	}
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.ConnectionRequests{}, err
 	}
@@ -558,7 +546,7 @@ func connectionRequestOf(o *state.Organization, at api.At, version uint64) (*dir
 	if version != 0 && version != request.Version {
 		return nil, directory.Errorf(directory.KindStale, "version", "the request was changed meanwhile; look at it again")
 	}
-	return over(o, request), nil
+	return EffectiveRequest(o, request), nil
 }
 
 // secretOf says which secret the connection of a request would have; active is nil where there is none yet.
@@ -575,10 +563,10 @@ func secretOf(request *directory.ConnectionRequest, active *directory.Connection
 	}
 }
 
-// untilFreshOr is untilFresh where nobody said which version it is about; else the change has one try.
-func untilFreshOr(version uint64, change func() error) error {
-	if version != 0 {
-		return change()
+// maySync checks that an organization's plan includes the SCIM that a connection request asks for.
+func maySync(view *state.View, o *state.Organization, wanted bool) error {
+	if allowed := view.Settings().Allows(o.Record().Plan); wanted && !allowed.SCIM {
+		return input.NotInPlan("directory_sync", "SCIM", allowed.Name)
 	}
-	return ledger.RetryIfStale(change)
+	return nil
 }

@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"errors"
@@ -34,5 +34,18 @@ func TestRegistration_manyTenants(t *testing.T) {
 	r := registration{Issuer: "https://login.microsoftonline.com/common/v2.0", ClientID: "client"}
 	if e, ok := errors.AsType[*directory.Error](r.complete(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {
 		t.Errorf("answered %v", e)
+	}
+}
+
+func TestAuthorityOf(t *testing.T) {
+	for text, want := range map[string]string{
+		"https://a.example": "https://a.example", " https://a.example/ ": "https://a.example",
+		"https://a.example/.well-known/openid-configuration":         "https://a.example",
+		"https://a.example/tenant/.well-known/openid-configuration/": "https://a.example/tenant",
+		"": "",
+	} {
+		if got := AuthorityOf(text); got != want {
+			t.Errorf("%q is read as %q, want %q", text, got, want)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 	"golang.org/x/sync/errgroup"
 
+	"domicile/admin/input"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -110,7 +111,7 @@ func (s *Service) domainClaim(ctx context.Context, at api.At) (domainClaim, erro
 // keeps its record. Errors: KindInvalid for what nobody can own or prove, KindNotFound, KindConflict when it is another
 // organization's, KindTooLarge.
 func (s *Service) claimDomain(ctx context.Context, at api.At, in api.NewDomain) (api.Domain, error) {
-	at.ID = foldDomain(in.Name)
+	at.ID = input.FoldDomain(in.Name)
 	if err := provable("name", at.ID); err != nil {
 		return api.Domain{}, err
 	}
@@ -171,11 +172,14 @@ func provable(field, name string) error {
 	if err != nil {
 		return directory.Errorf(directory.KindInvalid, field, "%q is a public suffix: names below it belong to others", name)
 	}
-	if slices.Contains(freeMail, own) {
+	if IsFreeMail(own) {
 		return directory.Errorf(directory.KindInvalid, field, "%q is of a mail service that is open to everybody", name)
 	}
 	return nil
 }
+
+// IsFreeMail reports whether a registrable domain belongs to a public email service.
+func IsFreeMail(domain string) bool { return slices.Contains(freeMail, domain) }
 
 // freeMail are mail services that give addresses to everybody: the owner of such a domain is not authoritative for their addresses.
 var freeMail = []string{
@@ -223,7 +227,7 @@ func (s *Service) deleteDomain(ctx context.Context, at api.At, _ api.None) (api.
 // RecheckDomains looks at every proved domain of the region whose check is due, a few at a time. The error is of the ledger:
 // what resolvers cannot tell is looked at again at the next call. It is a job of the leader.
 func (s *Service) RecheckDomains(ctx context.Context) error {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package admin_test
+package connection_test
 
 import (
 	"net/http"
@@ -10,36 +10,21 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
 
-func fields(issuer *admintest.Issuer) api.NewConnection {
-	return api.NewConnection{
-		Registration: api.Registration{Issuer: issuer.URL, ClientID: "domicile", Scopes: []string{"groups"}}, ClientSecret: "hush",
-	}
-}
-
-// connection returns what the ledger has of one.
-func (h *harness) connection(t *testing.T, org, id string) *directory.Connection {
-	t.Helper()
-	c, ok := h.stored(org).Connection(directory.ConnectionID(id))
-	if !ok {
-		t.Fatalf("the ledger has no connection %q", id)
-	}
-	return c
-}
-
 // secrets opens a connection's client secrets, the newest and the one before, at the place where they must have been sealed.
 func (h *harness) secrets(t *testing.T, org, id string) (open [2]string) {
 	t.Helper()
-	c := h.connection(t, org, id)
+	c := h.StoredConnection(t, org, id)
 	for i, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
 		if len(sealed) == 0 {
 			continue
 		}
-		secret, err := h.keyring.Open(seal.Place{Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret"}, sealed)
+		secret, err := h.Keyring.Open(seal.Place{Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret"}, sealed)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,45 +42,45 @@ func (h *harness) wantSecrets(t *testing.T, org, id, newest, before string) {
 
 func TestPutConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	org := h.CreateOrganization(t, "acme")
+	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
 	if made.Discovery.TokenEndpoint != issuer.URL+"/token" || made.AuthMethod != "client_secret_basic" || made.Created.Unix() == 0 || !made.Enabled {
 		t.Fatalf("made %+v with %+v", made, made.Discovery)
 	}
 	h.wantSecrets(t, org, made.ID, "hush", "")
 
-	kept := fields(issuer)
+	kept := apitest.NewConnection(issuer)
 	kept.ClientSecret, kept.Enabled, kept.AuthMethod = "", new(false), "client_secret_post"
-	run(t, h, api.Do.ReplaceConnection, at(org, made.ID), kept)
-	got := run(t, h, api.Do.GetConnection, at(org, made.ID))
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, made.ID), kept)
+	got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, made.ID))
 	if got.Enabled || got.AuthMethod != "client_secret_post" || got.Created != made.Created {
 		t.Fatalf("kept %+v", got)
 	}
 	h.wantSecrets(t, org, made.ID, "hush", "")
 
-	if all := run(t, h, api.Do.ListConnections, at(org)).Connections; len(all) != 1 {
+	if all := apitest.Run(t, h, api.Do.ListConnections, apitest.At(org)).Connections; len(all) != 1 {
 		t.Fatalf("listed %v", all)
 	}
-	run(t, h, api.Do.DeleteConnection, at(org, made.ID))
-	refused(t, h, api.Do.DeleteConnection, at(org, made.ID), directory.KindNotFound, "")
-	refused(t, h, api.Do.GetConnection, at(org, made.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteConnection, apitest.At(org, made.ID))
+	apitest.WantRefusal(t, h, api.Do.DeleteConnection, apitest.At(org, made.ID), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.GetConnection, apitest.At(org, made.ID), directory.KindNotFound, "")
 }
 
 func TestAttack44_connectionKeepsNoSecretForAnother(t *testing.T) {
 	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	org := h.CreateOrganization(t, "acme")
+	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
 	for name, change := range map[string]func(*api.NewConnection){
 		"another issuer":    func(f *api.NewConnection) { f.Issuer = other.URL },
 		"another client id": func(f *api.NewConnection) { f.ClientID = "other" },
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := fields(issuer)
+			f := apitest.NewConnection(issuer)
 			f.ClientSecret = ""
 			change(&f)
-			refused(t, h, api.Do.ReplaceConnection, at(org, made.ID), directory.KindInvalid, "client_secret", f)
+			apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(org, made.ID), directory.KindInvalid, "client_secret", f)
 			f.ClientSecret = "new"
-			run(t, h, api.Do.ReplaceConnection, at(org, made.ID), f)
+			apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, made.ID), f)
 			h.wantSecrets(t, org, made.ID, "new", "")
 		})
 	}
@@ -104,29 +89,29 @@ func TestAttack44_connectionKeepsNoSecretForAnother(t *testing.T) {
 // Of two connections each has its own domains, which stay with it whatever else is changed.
 func TestPutConnection_domains(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	in := fields(issuer)
+	org := h.CreateOrganization(t, "acme")
+	in := apitest.NewConnection(issuer)
 	in.Domains = []string{" Acme.Example", "acme.test"}
-	first := run(t, h, api.Do.CreateConnection, at(org), in)
+	first := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), in)
 	if !slices.Equal(first.Domains, []string{"acme.example", "acme.test"}) {
 		t.Fatalf("put %+v", first)
 	}
-	run(t, h, api.Do.RotateSecret, at(org, first.ID), api.NewSecret{Secret: "newer"})
-	if got := run(t, h, api.Do.GetConnection, at(org, first.ID)); len(got.Domains) != 2 {
+	apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, first.ID), api.NewSecret{Secret: "newer"})
+	if got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, first.ID)); len(got.Domains) != 2 {
 		t.Fatalf("rotated %+v", got)
 	}
 	in.ClientID, in.Domains = "second", []string{"acme.test"}
-	refused(t, h, api.Do.CreateConnection, at(org), directory.KindConflict, "domains", in)
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindConflict, "domains", in)
 	in.Enabled = new(false)
-	second := run(t, h, api.Do.CreateConnection, at(org), in)
+	second := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), in)
 	in.Enabled = new(true)
-	refused(t, h, api.Do.ReplaceConnection, at(org, second.ID), directory.KindConflict, "domains", in)
+	apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(org, second.ID), directory.KindConflict, "domains", in)
 }
 
 func TestPutConnection_refusals(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.organization(t, "acme"), h.organization(t, "other")
-	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
 	asked := issuer.Asked()
 	for name, test := range map[string]struct {
 		change func(*api.NewConnection)
@@ -148,26 +133,26 @@ func TestPutConnection_refusals(t *testing.T) {
 		"domain twice":      {func(f *api.NewConnection) { f.Domains = []string{"a.example", "A.example"} }, "domains"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := fields(issuer)
+			f := apitest.NewConnection(issuer)
 			test.change(&f)
-			refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, test.field, f)
+			apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, test.field, f)
 		})
 	}
-	refused(t, h, api.Do.CreateConnection, at("nobody"), directory.KindNotFound, "", fields(issuer))
-	refused(t, h, api.Do.ReplaceConnection, at(org, "nothing"), directory.KindNotFound, "", fields(issuer))
-	refused(t, h, api.Do.ReplaceConnection, at(other, made.ID), directory.KindNotFound, "", fields(issuer))
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At("nobody"), directory.KindNotFound, "", apitest.NewConnection(issuer))
+	apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(org, "nothing"), directory.KindNotFound, "", apitest.NewConnection(issuer))
+	apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(other, made.ID), directory.KindNotFound, "", apitest.NewConnection(issuer))
 	if issuer.Asked() != asked {
 		t.Fatal("the network was asked for a request that could be refused without it")
 	}
-	refused(t, h, api.Do.CreateConnection, at(other), directory.KindConflict, "client_id", fields(issuer))
-	bare := fields(issuer)
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(other), directory.KindConflict, "client_id", apitest.NewConnection(issuer))
+	bare := apitest.NewConnection(issuer)
 	bare.ClientSecret = ""
-	refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, "client_secret", bare)
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, "client_secret", bare)
 }
 
 func TestPutConnection_discovery(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	// inside is the issuer itself, at an address of this machine that nodes may not call.
 	inside := func(i *admintest.Issuer) string { return strings.Replace(i.URL, "127.0.0.1", "0.0.0.0", 1) }
 	for name, test := range map[string]struct {
@@ -194,13 +179,13 @@ func TestPutConnection_discovery(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
 			test.spoil(issuer)
-			f := fields(issuer)
+			f := apitest.NewConnection(issuer)
 			f.Issuer += test.give
 			if !test.ok {
-				refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, "issuer", f)
+				apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, "issuer", f)
 				return
 			}
-			if made := run(t, h, api.Do.CreateConnection, at(org), f); made.Issuer != made.Discovery.Issuer {
+			if made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f); made.Issuer != made.Discovery.Issuer {
 				t.Fatalf("made %+v with %+v", made, made.Discovery)
 			}
 		})
@@ -210,14 +195,14 @@ func TestPutConnection_discovery(t *testing.T) {
 // TestPutConnection_members: a text in place of a list is a list of one; of a member that cannot be read the name is said.
 func TestPutConnection_members(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	issuer.Set("token_endpoint_auth_methods_supported", "client_secret_basic")
-	made := run(t, h, api.Do.CreateConnection, at(org), fields(issuer))
+	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
 	if !slices.Equal(made.Discovery.AuthMethods, []string{"client_secret_basic"}) {
 		t.Fatalf("%+v", made.Discovery)
 	}
 	issuer.Set("token_endpoint_auth_methods_supported", 7)
-	words := refused(t, h, api.Do.CreateConnection, at(org), directory.KindInvalid, "issuer", fields(issuer))
+	words := apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, "issuer", apitest.NewConnection(issuer))
 	if !strings.Contains(words, "token_endpoint_auth_methods_supported has the wrong type") {
 		t.Error(words)
 	}
@@ -227,9 +212,9 @@ func TestAttack39_discoveryRedirects(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	server := httptest.NewServer(http.RedirectHandler(issuer.URL+"/.well-known/openid-configuration", http.StatusFound))
 	t.Cleanup(server.Close)
-	f := fields(issuer)
+	f := apitest.NewConnection(issuer)
 	f.Issuer = server.URL
-	refused(t, h, api.Do.CreateConnection, at(h.organization(t, "acme")), directory.KindInvalid, "issuer", f)
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(h.CreateOrganization(t, "acme")), directory.KindInvalid, "issuer", f)
 	if issuer.Asked() != 0 {
 		t.Fatal("the redirect was followed")
 	}
@@ -237,55 +222,55 @@ func TestAttack39_discoveryRedirects(t *testing.T) {
 
 func TestPutConnection_choices(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	f := fields(issuer)
+	org := h.CreateOrganization(t, "acme")
+	f := apitest.NewConnection(issuer)
 	ends := time.Now().Add(90 * 24 * time.Hour).Truncate(time.Second)
 	f.Issuer, f.SecretExpires = "  "+issuer.URL+"/.well-known/openid-configuration ", &ends
 	f.ResponseMode, f.Prompt, f.MaxAge, f.ACRValues = "form_post", "login", 3600, []string{"phr"}
 	f.SharedRedirect, f.TrustSharedCallback, f.JustInTime = true, true, true
-	id := run(t, h, api.Do.CreateConnection, at(org), f).ID
-	got := run(t, h, api.Do.GetConnection, at(org, id))
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f).ID
+	got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, id))
 	if got.Issuer != issuer.URL || !got.SecretExpires.Equal(ends) || got.ResponseMode != "form_post" ||
 		got.Prompt != "login" || got.MaxAge != 3600 || !slices.Equal(got.ACRValues, []string{"phr"}) || !got.SharedRedirect || !got.JustInTime {
 		t.Fatalf("got %+v", got)
 	}
 	f.ClientSecret, f.SecretExpires = "", nil
-	if kept := run(t, h, api.Do.ReplaceConnection, at(org, id), f); !kept.SecretExpires.Equal(ends) {
+	if kept := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f); !kept.SecretExpires.Equal(ends) {
 		t.Fatalf("the end of a kept secret is %v", kept.SecretExpires)
 	}
 	f.AuthMethod = "private_key_jwt"
-	if with := run(t, h, api.Do.ReplaceConnection, at(org, id), f); with.SecretExpires != nil {
+	if with := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f); with.SecretExpires != nil {
 		t.Fatalf("with a key of ours there is %+v", with)
 	}
 	h.wantSecrets(t, org, id, "", "")
-	refused(t, h, api.Do.RotateSecret, at(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
+	apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
 }
 
 func TestRotateSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.organization(t, "acme"), h.organization(t, "other")
-	id := run(t, h, api.Do.CreateConnection, at(org), fields(issuer)).ID
+	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer)).ID
 	ends := time.Now().Add(time.Hour).Truncate(time.Second)
-	if rotated := run(t, h, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "newer", Expires: &ends}); !rotated.Rotating || !rotated.SecretExpires.Equal(ends) {
+	if rotated := apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, id), api.NewSecret{Secret: "newer", Expires: &ends}); !rotated.Rotating || !rotated.SecretExpires.Equal(ends) {
 		t.Fatalf("rotated %+v", rotated)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
-	kept := fields(issuer)
+	kept := apitest.NewConnection(issuer)
 	kept.ClientSecret = ""
-	run(t, h, api.Do.ReplaceConnection, at(org, id), kept)
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), kept)
 	h.wantSecrets(t, org, id, "newer", "hush")
-	if again := run(t, h, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "newer"}); again.SecretExpires != nil {
+	if again := apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, id), api.NewSecret{Secret: "newer"}); again.SecretExpires != nil {
 		t.Fatalf("the same again: %+v", again)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
 	third := api.NewSecret{Secret: "third"}
-	refused(t, h, api.Do.RotateSecret, at(org, id), directory.KindConflict, "", third)
+	apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(org, id), directory.KindConflict, "", third)
 	third.ReplaceNewest = true
-	run(t, h, api.Do.RotateSecret, at(org, id), third)
+	apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, id), third)
 	h.wantSecrets(t, org, id, "third", "hush")
-	run(t, h, api.Do.DropPreviousSecret, at(org, id))
+	apitest.Run(t, h, api.Do.DropPreviousSecret, apitest.At(org, id))
 	h.wantSecrets(t, org, id, "third", "")
-	refused(t, h, api.Do.DropPreviousSecret, at(org, id), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.DropPreviousSecret, apitest.At(org, id), directory.KindNotFound, "")
 	past := time.Now().Add(-time.Hour)
 	for name, test := range map[string]struct {
 		org   string
@@ -299,7 +284,7 @@ func TestRotateSecret(t *testing.T) {
 		"of another":   {other, api.NewSecret{Secret: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refused(t, h, api.Do.RotateSecret, at(test.org, id), test.kind, test.field, test.in)
+			apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(test.org, id), test.kind, test.field, test.in)
 		})
 	}
 }
@@ -307,13 +292,13 @@ func TestRotateSecret(t *testing.T) {
 // Of rotations at once one counts, and the others are told so: no secret is lost.
 func TestRotateSecret_atOnce(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	id := run(t, h, api.Do.CreateConnection, at(org), fields(issuer)).ID
+	org := h.CreateOrganization(t, "acme")
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer)).ID
 	var group sync.WaitGroup
 	errs := make([]error, 4)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, at(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, apitest.At(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
 		})
 	}
 	group.Wait()
@@ -334,7 +319,7 @@ func TestRotateSecret_atOnce(t *testing.T) {
 
 func TestDiscovery_warnings(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	whole := func(i *admintest.Issuer) {
 		i.Set("code_challenge_methods_supported", []string{"plain", "S256"})
 		i.Set("authorization_response_iss_parameter_supported", true)
@@ -365,9 +350,9 @@ func TestDiscovery_warnings(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
 			whole(issuer)
 			test.issuer(issuer)
-			f := fields(issuer)
+			f := apitest.NewConnection(issuer)
 			test.choose(&f)
-			discovery := run(t, h, api.Do.CreateConnection, at(org), f).Discovery
+			discovery := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f).Discovery
 			var codes []string
 			for _, warning := range discovery.Warnings {
 				codes = append(codes, warning.Code)
@@ -390,14 +375,14 @@ func TestDiscovery_warnings(t *testing.T) {
 // TestTyped_clientAndSecret: blanks that were copied along would fail every sign-in.
 func TestTyped_clientAndSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	in := fields(issuer)
+	org := h.CreateOrganization(t, "acme")
+	in := apitest.NewConnection(issuer)
 	in.ClientID, in.ClientSecret = " domicile\t", "\ufeffhush \u200b\r\n"
-	made := run(t, h, api.Do.CreateConnection, at(org), in)
+	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), in)
 	if made.ClientID != "domicile" {
 		t.Fatalf("%+v", made)
 	}
-	run(t, h, api.Do.RotateSecret, at(org, made.ID), api.NewSecret{Secret: " new er "})
+	apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, made.ID), api.NewSecret{Secret: " new er "})
 	h.wantSecrets(t, org, made.ID, "new er", "hush")
-	refused(t, h, api.Do.RotateSecret, at(org, made.ID), directory.KindInvalid, "client_secret", api.NewSecret{Secret: " \n"})
+	apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(org, made.ID), directory.KindInvalid, "client_secret", api.NewSecret{Secret: " \n"})
 }

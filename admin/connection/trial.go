@@ -1,8 +1,9 @@
-package admin
+package connection
 
 import (
 	"context"
 
+	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -38,28 +39,22 @@ func (t *Trial) Knows(organization directory.OrganizationID, user directory.Reso
 
 // onTrial returns a throw-away copy of the region's ledger, and a console that works on it.
 func (s *Service) onTrial(ctx context.Context) (*Trial, *Service, error) {
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, nil, err
 	}
-	t := &Trial{view, s.deps.Try}
-	deps := s.deps
-	deps.Proposer, deps.Viewer = t, t
-	there, err := New(deps)
-	return t, there, err
+	t := &Trial{view, s.Try}
+	return t, New(ledger.Ledger{Proposer: t, Viewer: ledger.Viewer{Viewer: t}, Try: s.Try}, s.deps), nil
 }
 
-// TryConnectionRequest returns a throw-away ledger in which a connection request is in force, or a connection is on, for a sign-in that is only
-// a test. A caller who may edit the request may test it. Errors, besides those of Allow: those of the steps that the request still has before it.
-func (s *Service) TryConnectionRequest(ctx context.Context, at api.At) (*Trial, error) {
-	if err := Allow(at, api.Do.EditConnectionRequest.Need); err != nil {
-		return nil, err
-	}
+// TryRequest returns a throw-away ledger in which a connection request is in force, or a connection is on, for a sign-in that is only
+// a test. It does not check permissions. Errors: those of the steps that the request still has before it.
+func (s *Service) TryRequest(ctx context.Context, at api.At) (*Trial, error) {
 	t, there, err := s.onTrial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	at.Authority = api.Operator // the caller was checked above
+	at.Authority = api.Operator // package admin has authorized the caller
 	request, err := there.getConnectionRequest(ctx, at, api.None{})
 	if directory.KindOf(err) == directory.KindNotFound {
 		_, err := there.switchConnection(true)(ctx, at, api.None{})
@@ -93,9 +88,9 @@ func (s *Service) previewSignIn(ctx context.Context, at api.At, in api.SignInTri
 	case api.SignInTrial{}:
 		err = oneChange()
 	case api.SignInTrial{RequireSSO: true}:
-		_, err = there.changeOrganization(ctx, at, `{"sign_in":{"require_sso":true}}`)
+		_, err = s.deps.ChangeOrganization(ctx, there.Ledger, at, `{"sign_in":{"require_sso":true}}`)
 	case api.SignInTrial{Suspended: true}:
-		_, err = there.changeOrganization(ctx, at, `{"suspended":true}`)
+		_, err = s.deps.ChangeOrganization(ctx, there.Ledger, at, `{"suspended":true}`)
 	case api.SignInTrial{Disable: in.Disable}:
 		at.ID = in.Disable
 		_, err = there.takeStep(ctx, at, directory.StepDisable, api.ConnectionRequestApproval{})
@@ -118,19 +113,11 @@ func oneChange() error {
 	return directory.Errorf(directory.KindInvalid, "", "say one change: require_sso, disable_request, disable_connection, delete_domain or suspended")
 }
 
-func (s *Service) changeOrganization(ctx context.Context, at api.At, document string) (api.Organization, error) {
-	var patch api.Patch[api.OrganizationChange]
-	if err := patch.UnmarshalJSON([]byte(document)); err != nil {
-		return api.Organization{}, err
-	}
-	return s.updateOrganization(ctx, at, patch)
-}
-
 func (s *Service) compareSignIn(current, changed *state.View, id directory.OrganizationID) api.SignInPreview {
 	before, _ := current.Organization(id)
 	after, _ := changed.Organization(id)
 	now := directory.Time(s.deps.Now().UnixMicro())
-	shown := api.SignInPreview{Worked: lastThroughProvider(before).UTCOrNil()}
+	shown := api.SignInPreview{Worked: LastSignIn(before).UTCOrNil()}
 	for user := range before.AllUsers() {
 		person := api.LockedPerson{ID: string(user.ID), UserName: user.UserName, Locked: s.deps.LocksOut(current, changed, id, user, now)}
 		for session := range before.SessionsOf(user.Number) {
@@ -161,8 +148,8 @@ func hasSession(o *state.Organization, session *directory.Session) bool {
 	return false
 }
 
-// lastThroughProvider is when somebody last signed in through an enabled connection, as far as the log of sign-ins has it; 0: nobody.
-func lastThroughProvider(o *state.Organization) directory.Time {
+// LastSignIn is when somebody last signed in through an enabled connection, as far as the log of sign-ins has it; 0: nobody.
+func LastSignIn(o *state.Organization) directory.Time {
 	for row := range o.SignIns() {
 		if connection, ok := o.Connection(row.Connection); ok && connection.Enabled && row.At >= connection.Created {
 			return row.At

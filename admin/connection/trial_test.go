@@ -1,9 +1,10 @@
-package admin_test
+package connection_test
 
 import (
 	"slices"
 	"testing"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -12,28 +13,28 @@ import (
 // A preview says who would be locked out, and changes nothing. Owners may only require what has worked once.
 func TestPreviewSignIn(t *testing.T) {
 	h := newHarness(t)
-	org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
 	}}).ID
-	ann := run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "ann@acme.example"})
-	run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "guest@elsewhere.example"})
-	h.ledger.Must(directory.OrganizationID(org), &command.PutConnection{ // whose provider is for another domain
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"})
+	apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "guest@elsewhere.example"})
+	h.Ledger.Must(directory.OrganizationID(org), &command.PutConnection{ // whose provider is for another domain
 		ID: "connection", Issuer: "https://idp.example", ClientID: "x", Enabled: true, Domains: []string{"other.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	before := h.ledger.FSM.View().Digest()
-	preview := run(t, h, api.Do.PreviewSignIn, at(org), api.SignInTrial{RequireSSO: true})
+	before := h.Ledger.FSM.View().Digest()
+	preview := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.At(org), api.SignInTrial{RequireSSO: true})
 	if preview.LockedOut != 1 || len(preview.People) != 1 || preview.People[0].ID != ann.ID || preview.Worked != nil {
 		t.Errorf("%+v, want ann locked out", preview)
 	}
-	if all := run(t, h, api.Do.PreviewSignIn, at(org), api.SignInTrial{Suspended: true}); all.LockedOut != 2 {
+	if all := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.At(org), api.SignInTrial{Suspended: true}); all.LockedOut != 2 {
 		t.Errorf("%+v, want both locked out by a suspension", all)
 	}
-	if h.ledger.FSM.View().Digest() != before {
+	if h.Ledger.FSM.View().Digest() != before {
 		t.Error("the preview changed something")
 	}
 	for name, in := range map[string]api.SignInTrial{"nothing": {}, "two changes": {RequireSSO: true, Domain: "acme.example"}} {
-		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, at(org), in); directory.KindOf(err) != directory.KindInvalid {
+		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.At(org), in); directory.KindOf(err) != directory.KindInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -41,8 +42,8 @@ func TestPreviewSignIn(t *testing.T) {
 	if err := patch.UnmarshalJSON([]byte(`{"sign_in":{"require_sso":true}}`)); err != nil {
 		t.Fatal(err)
 	}
-	_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, asOwner(org), patch)
-	wantError(t, err, directory.KindConflict, "sign_in.require_sso")
+	_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.AsOwner(org), patch)
+	apitest.WantError(t, err, directory.KindConflict, "sign_in.require_sso")
 }
 
 func TestPreviewSignIn_followsTheRulesOfSignIn(t *testing.T) {
@@ -60,12 +61,12 @@ func TestPreviewSignIn_followsTheRulesOfSignIn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
-			org := run(t, h, api.Do.CreateOrganization, at(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+			org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 				Name: "Acme", Domains: slices.Concat(main, sub),
 			}}).ID
 			for i, id := range []directory.ConnectionID{"main", "second"} {
-				h.ledger.Advance(day)
-				h.ledger.Must(directory.OrganizationID(org), &command.PutConnection{
+				h.Ledger.Advance(day)
+				h.Ledger.Must(directory.OrganizationID(org), &command.PutConnection{
 					ID: id, Issuer: "https://" + string(id) + ".example", ClientID: "x", Enabled: true, Domains: [][]string{c.main, c.second}[i],
 					ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 				})
@@ -73,15 +74,15 @@ func TestPreviewSignIn_followsTheRulesOfSignIn(t *testing.T) {
 			for name, domain := range map[string]string{
 				"linked": "acme.example", "new": "acme.example", "subsidiary": "sub.example", "contractor": "a.example", "guest": "b.example",
 			} {
-				h.ledger.Must(directory.OrganizationID(org), &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+				h.Ledger.Must(directory.OrganizationID(org), &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
 					Active: true, UserName: name, UserNameKey: name, ExternalID: "id of " + name, Emails: []string{name + "@" + domain}, Attributes: "{}",
 				}})
 			}
-			run(t, h, api.Do.InviteUser, at(org), api.NewUser{Email: "invited@acme.example"})
-			h.signIn(t, h.connection(t, org, "main"), "linked", "1")
-			h.signIn(t, h.connection(t, org, "second"), "guest", "2")
+			apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "invited@acme.example"})
+			h.SignIn(t, h.StoredConnection(t, org, "main"), "linked", "1")
+			h.SignIn(t, h.StoredConnection(t, org, "second"), "guest", "2")
 
-			preview := run(t, h, api.Do.PreviewSignIn, at(org), api.SignInTrial{Connection: c.disable})
+			preview := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.At(org), api.SignInTrial{Connection: c.disable})
 			var got []string
 			for _, person := range preview.People {
 				if person.Locked {

@@ -1,4 +1,4 @@
-package admin
+package connection
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 // lookUpDomain says where addresses in a domain lead in this region. One that leads nowhere is no error.
 func (s *Service) lookUpDomain(ctx context.Context, at api.At, _ api.None) (api.DomainLookup, error) {
 	name := at.ID
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.DomainLookup{}, err
 	}

@@ -1,4 +1,4 @@
-package admin_test
+package connection_test
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -16,14 +17,9 @@ import (
 
 const day = 24 * time.Hour
 
-func (h *harness) claimDomain(t *testing.T, org, name string) api.Domain {
-	t.Helper()
-	return run(t, h, api.Do.ClaimDomain, asOwner(org), api.NewDomain{Name: name})
-}
-
 func (h *harness) verify(t *testing.T, org, name, want string) api.Domain {
 	t.Helper()
-	domain := run(t, h, api.Do.VerifyDomain, asOwner(org, name))
+	domain := apitest.Run(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, name))
 	if domain.Look.Outcome != want {
 		t.Fatalf("%s: %+v, want %s", name, domain.Look, want)
 	}
@@ -32,91 +28,91 @@ func (h *harness) verify(t *testing.T, org, name, want string) api.Domain {
 
 func TestDomain_proof(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	claim := h.claimDomain(t, org, " Acme.Example ")
+	org := h.CreateOrganization(t, "acme")
+	claim := h.ClaimDomain(t, org, " Acme.Example ")
 	record := *claim.Record
 	if record.Type != "TXT" || record.Name != "_domicile-challenge.acme.example" || !strings.HasPrefix(record.Value, "domicile-verification=") ||
 		len(record.Value) != len("domicile-verification=")+52 || claim.Belongs || claim.State != "pending" {
 		t.Fatalf("claim %+v", claim)
 	}
-	if again := h.claimDomain(t, org, "acme.example"); *again.Record != record {
+	if again := h.ClaimDomain(t, org, "acme.example"); *again.Record != record {
 		t.Fatal("a second claim has another record")
 	}
 	seen := h.verify(t, org, "acme.example", "missing").Look.Resolvers
 	if len(seen) != 1 || len(seen[0].Records) != 0 || seen[0].Problem != "" {
 		t.Fatalf("nothing there: %+v", seen)
 	}
-	h.dns.Set(record.Name, "v=spf1 -all", "domicile-verification=wrong\x07ä")
+	h.DNS.Set(record.Name, "v=spf1 -all", "domicile-verification=wrong\x07ä")
 	seen = h.verify(t, org, "acme.example", "missing").Look.Resolvers
 	if !slices.Equal(seen[0].Records, []string{"v=spf1 -all", "domicile-verification=wrong??"}) {
 		t.Fatalf("shown %q", seen[0].Records)
 	}
-	h.dns.SetStrings(record.Name, record.Value[:30], record.Value[30:])
+	h.DNS.SetStrings(record.Name, record.Value[:30], record.Value[30:])
 	if proved := h.verify(t, org, "acme.example", "found"); proved.State != "verified" || !proved.Belongs || proved.Verified == nil {
 		t.Fatalf("proved: %+v", proved)
 	}
-	if got := run(t, h, api.Do.GetOrganization, at(org)); !slices.Equal(got.Domains, []string{"acme.example"}) {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); !slices.Equal(got.Domains, []string{"acme.example"}) {
 		t.Fatalf("the organization has %v", got.Domains)
 	}
-	run(t, h, api.Do.DeleteDomain, asOwner(org, "acme.example"))
-	if got := run(t, h, api.Do.GetOrganization, at(org)); len(got.Domains) != 0 {
+	apitest.Run(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"))
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); len(got.Domains) != 0 {
 		t.Fatalf("the organization still has %v", got.Domains)
 	}
-	refused(t, h, api.Do.DeleteDomain, asOwner(org, "acme.example"), directory.KindNotFound, "")
-	refused(t, h, api.Do.VerifyDomain, asOwner(org, "acme.example"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
 }
 
 // Somebody who proves a domain first has it; the others are told what to do.
 func TestDomain_conflict(t *testing.T) {
 	h := newHarness(t)
-	first, second := h.organization(t, "first"), h.organization(t, "second")
-	a, b := h.claimDomain(t, first, "acme.example"), h.claimDomain(t, second, "acme.example")
-	h.dns.Set(a.Record.Name, a.Record.Value, b.Record.Value)
+	first, second := h.CreateOrganization(t, "first"), h.CreateOrganization(t, "second")
+	a, b := h.ClaimDomain(t, first, "acme.example"), h.ClaimDomain(t, second, "acme.example")
+	h.DNS.Set(a.Record.Name, a.Record.Value, b.Record.Value)
 	h.verify(t, first, "acme.example", "found")
-	words := refused(t, h, api.Do.VerifyDomain, asOwner(second, "acme.example"), directory.KindConflict, "name")
+	words := apitest.WantRefusal(t, h, api.Do.VerifyDomain, apitest.AsOwner(second, "acme.example"), directory.KindConflict, "name")
 	if !strings.Contains(words, "the operator of the service can help") || strings.Contains(words, "first") {
 		t.Fatal(words)
 	}
-	refused(t, h, api.Do.ClaimDomain, asOwner(h.organization(t, "third")), directory.KindConflict, "name", api.NewDomain{Name: "acme.example"})
+	apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.AsOwner(h.CreateOrganization(t, "third")), directory.KindConflict, "name", api.NewDomain{Name: "acme.example"})
 }
 
 func TestClaimDomain_refusals(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{
 		"", "acme", "acme..example", "*.acme.example", "acme.example.", "\u212aacme.example", "ａcme.example", "xn--a.example",
 		"_dmarc.acme.example", "https://acme.example", "a@acme.example", "com", "co.uk", "github.io", "gmail.com", "mail.gmail.com",
 		"yahoo.co.uk", strings.Repeat(strings.Repeat("a", 60)+".", 4) + "example", "192.0.2.1", "acme.example\x00",
 	} {
-		refused(t, h, api.Do.ClaimDomain, asOwner(org), directory.KindInvalid, "name", api.NewDomain{Name: name})
+		apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindInvalid, "name", api.NewDomain{Name: name})
 	}
 	for _, name := range []string{"acme.example", "it.acme.co.uk", "xn--bcher-kva.example", "bücher.example", "BÜCHER.example", "acme.github.io"} {
-		h.claimDomain(t, org, name)
+		h.ClaimDomain(t, org, name)
 	}
-	refused(t, h, api.Do.ClaimDomain, at("nobody"), directory.KindNotFound, "", api.NewDomain{Name: "acme.example"})
+	apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.At("nobody"), directory.KindNotFound, "", api.NewDomain{Name: "acme.example"})
 }
 
 func TestClaimDomain_bound(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	for i := range directory.MaxDomains {
-		h.claimDomain(t, org, fmt.Sprintf("d%d.example", i))
+		h.ClaimDomain(t, org, fmt.Sprintf("d%d.example", i))
 	}
-	refused(t, h, api.Do.ClaimDomain, asOwner(org), directory.KindTooLarge, "domain", api.NewDomain{Name: "more.example"})
-	h.claimDomain(t, org, "d7.example")
+	apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindTooLarge, "domain", api.NewDomain{Name: "more.example"})
+	h.ClaimDomain(t, org, "d7.example")
 }
 
 func TestDomain_acceptedByTheOperator(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	run(t, h, api.Do.UpdateOrganization, at(org), change(`{"domains": ["acme.example"]}`))
-	claims := run(t, h, api.Do.ListDomains, at(org)).Domains
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"domains": ["acme.example"]}`))
+	claims := apitest.Run(t, h, api.Do.ListDomains, apitest.At(org)).Domains
 	if len(claims) != 1 || claims[0].State != "accepted" || !claims[0].Belongs || claims[0].Record != nil {
 		t.Fatalf("claims %+v", claims)
 	}
-	refused(t, h, api.Do.DeleteDomain, asOwner(org, "acme.example"), directory.KindConflict, "")
-	refused(t, h, api.Do.VerifyDomain, asOwner(org, "acme.example"), directory.KindNotFound, "")
-	if claim := h.claimDomain(t, org, "acme.example"); claim.Record == nil || !claim.Belongs {
+	apitest.WantRefusal(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"), directory.KindConflict, "")
+	apitest.WantRefusal(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
+	if claim := h.ClaimDomain(t, org, "acme.example"); claim.Record == nil || !claim.Belongs {
 		t.Fatalf("claimed %+v", claim)
 	}
 }
@@ -136,10 +132,10 @@ func TestVerifyDomain_severalResolvers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h, other := newHarness(t), dnstest.New(t)
-			h.open(t, h.dns, other)
-			org := h.organization(t, "acme")
-			record := h.claimDomain(t, org, "acme.example").Record
-			test.set(record.Name, record.Value, h.dns, other)
+			h.Restart(t, h.DNS, other)
+			org := h.CreateOrganization(t, "acme")
+			record := h.ClaimDomain(t, org, "acme.example").Record
+			test.set(record.Name, record.Value, h.DNS, other)
 			claim := h.verify(t, org, "acme.example", test.want)
 			if len(claim.Look.Resolvers) != 2 || claim.Belongs != (test.want == "found") || (claim.Checked == nil) != (test.want == "unclear") {
 				t.Fatalf("claim %+v after %+v", claim, claim.Look)
@@ -150,49 +146,49 @@ func TestVerifyDomain_severalResolvers(t *testing.T) {
 
 func TestRecheckDomains(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{"a.example", "b.example", "c.example"} {
-		record := h.claimDomain(t, org, name).Record
-		h.dns.Set(record.Name, record.Value)
+		record := h.ClaimDomain(t, org, name).Record
+		h.DNS.Set(record.Name, record.Value)
 		h.verify(t, org, name, "found")
 	}
-	h.claimDomain(t, org, "pending.example")
+	h.ClaimDomain(t, org, "pending.example")
 	recheck := func(ahead time.Duration) {
 		t.Helper()
-		h.ledger.Advance(ahead)
+		h.Ledger.Advance(ahead)
 		if err := h.RecheckDomains(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want := func(name, state string, belongs bool, misses int) {
 		t.Helper()
-		domain := run(t, h, api.Do.GetDomain, at(org, name))
-		stored, _ := h.stored(org).Domain(name)
+		domain := apitest.Run(t, h, api.Do.GetDomain, apitest.At(org, name))
+		stored, _ := h.StoredOrganization(org).Domain(name)
 		if domain.State != state || domain.Belongs != belongs || int(stored.Misses) != misses {
 			t.Fatalf("%s: %+v after %d misses", name, domain, stored.Misses)
 		}
 	}
-	asked := h.dns.Asked("udp")
+	asked := h.DNS.Asked("udp")
 	recheck(6 * day)
-	if h.dns.Asked("udp") != asked {
+	if h.DNS.Asked("udp") != asked {
 		t.Fatal("looked too early")
 	}
-	h.dns.Set(directory.ChallengeName("b.example"))
+	h.DNS.Set(directory.ChallengeName("b.example"))
 	recheck(day + time.Hour)
-	if questions := h.dns.Asked("udp") - asked; questions != 3 {
+	if questions := h.DNS.Asked("udp") - asked; questions != 3 {
 		t.Fatalf("%d questions", questions)
 	}
 	want("a.example", "verified", true, 0)
 	want("b.example", "verified", true, 1)
-	h.dns.Feel(dnstest.Failing)
+	h.DNS.Feel(dnstest.Failing)
 	recheck(8 * day)
 	want("b.example", "verified", true, 1) // a failing resolver is no miss
-	h.dns.Feel(dnstest.Truthful)
+	h.DNS.Feel(dnstest.Truthful)
 	recheck(0)
 	recheck(day + time.Hour)
 	want("a.example", "verified", true, 0)
 	want("b.example", "lost", false, 3)
-	if claim := h.claimDomain(t, org, "b.example"); claim.State != "pending" {
+	if claim := h.ClaimDomain(t, org, "b.example"); claim.State != "pending" {
 		t.Fatalf("a lost domain claimed again is %+v", claim)
 	}
 }
@@ -200,11 +196,11 @@ func TestRecheckDomains(t *testing.T) {
 // The job fails with the ledger, and goes on without a claim that went meanwhile.
 func TestRecheckDomains_failures(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
-	record := h.claimDomain(t, org, "a.example").Record
-	h.dns.Set(record.Name, record.Value)
+	org := h.CreateOrganization(t, "acme")
+	record := h.ClaimDomain(t, org, "a.example").Record
+	h.DNS.Set(record.Name, record.Value)
 	h.verify(t, org, "a.example", "found")
-	h.ledger.Advance(8 * day)
+	h.Ledger.Advance(8 * day)
 	for _, test := range []struct {
 		err   error
 		fails bool
@@ -213,7 +209,7 @@ func TestRecheckDomains_failures(t *testing.T) {
 		{directory.Errorf(directory.KindNotFound, "", "gone"), false},
 		{directory.Errorf(directory.KindConflict, "domain", "taken"), false},
 	} {
-		h.ledger.Before(func(c command.Command) error {
+		h.Ledger.Before(func(c command.Command) error {
 			if _, checks := c.Payload.(*command.CheckDomain); !checks {
 				return errors.New("another command")
 			}
@@ -231,21 +227,21 @@ func TestField_typed02_recordAsTyped(t *testing.T) {
 	for i, typed := range []string{
 		`"%s"`, `“%s”`, "„%s“", "\x93%s\x94", `'%s'`, `\"%s\"`, " %s\u00a0", "TXT %s", "=%s;",
 	} {
-		org, name := h.organization(t, fmt.Sprintf("typed%d", i)), fmt.Sprintf("typed%d.example", i)
-		record := h.claimDomain(t, org, name).Record
-		h.dns.Set(record.Name, fmt.Sprintf(typed, record.Value))
+		org, name := h.CreateOrganization(t, fmt.Sprintf("typed%d", i)), fmt.Sprintf("typed%d.example", i)
+		record := h.ClaimDomain(t, org, name).Record
+		h.DNS.Set(record.Name, fmt.Sprintf(typed, record.Value))
 		if look := h.verify(t, org, name, "found").Look; !look.Resolvers[0].Found {
 			t.Errorf("%q: %+v", typed, look)
 		}
 	}
-	org := h.organization(t, "acme")
-	record := h.claimDomain(t, org, "acme.example").Record
+	org := h.CreateOrganization(t, "acme")
+	record := h.ClaimDomain(t, org, "acme.example").Record
 	for _, whole := range []string{record.Value[:40] + `" "` + record.Value[40:], strings.ToUpper(record.Value), strings.TrimPrefix(record.Value, "domicile-verification=")} {
-		h.dns.Set(record.Name, whole)
+		h.DNS.Set(record.Name, whole)
 		h.verify(t, org, "acme.example", "found")
 	}
 	for _, wrong := range []string{record.Value[:len(record.Value)-1], strings.Replace(record.Value, "=", "=x", 1)[:len(record.Value)], "domicile-verification="} {
-		h.dns.Set(record.Name, wrong)
+		h.DNS.Set(record.Name, wrong)
 		h.verify(t, org, "acme.example", "missing")
 	}
 }
@@ -253,7 +249,7 @@ func TestField_typed02_recordAsTyped(t *testing.T) {
 // TestField_typed02_recordElsewhere: a record at a name that a form made is found, and the answer says what to enter.
 func TestField_typed02_recordElsewhere(t *testing.T) {
 	h := newHarness(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	for _, test := range []struct{ domain, at, enter string }{
 		{"acme.example", "_domicile-challenge.acme.example.acme.example", "_domicile-challenge"},
 		{"acme.example", "acme.example", "_domicile-challenge"},
@@ -262,12 +258,12 @@ func TestField_typed02_recordElsewhere(t *testing.T) {
 		{"it.acme.example", "_domicile-challenge.acme.example", "_domicile-challenge.it"},
 		{"a.b.c.d.e.f.acme.co.uk", "a.b.c.d.e.f.acme.co.uk", "_domicile-challenge.a.b.c.d.e.f"},
 	} {
-		record := h.claimDomain(t, org, test.domain).Record
-		h.dns.Set(test.at, record.Value)
+		record := h.ClaimDomain(t, org, test.domain).Record
+		h.DNS.Set(test.at, record.Value)
 		if look := h.verify(t, org, test.domain, "missing").Look; look.FoundAt != test.at || look.Enter != test.enter {
 			t.Errorf("%s: %+v, want %s", test.at, look, test.enter)
 		}
-		h.dns.Set(test.at)
+		h.DNS.Set(test.at)
 	}
 	if look := h.verify(t, org, "acme.example", "missing").Look; look.FoundAt != "" || look.Enter != "" {
 		t.Errorf("there is no record: %+v", look)

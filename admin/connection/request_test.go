@@ -1,7 +1,6 @@
-package admin_test
+package connection_test
 
 import (
-	"context"
 	"reflect"
 	"slices"
 	"strconv"
@@ -11,109 +10,57 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
+	"domicile/admin/apitest"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
-
-func wish(issuer *admintest.Issuer) api.NewConnectionRequest {
-	f := fields(issuer)
-	return api.NewConnectionRequest{RequestFields: api.RequestFields{
-		Registration: f.Registration, ClientSecret: f.ClientSecret, Domains: []string{"Acme.Example"},
-		BreakGlass: []string{"Help@it.acme.example"}, Phone: api.PhonePolicy{MayChange: true},
-	}}
-}
-
-// saying is a body that says all that there is to say.
-func saying[T any](in T) api.Patch[T] {
-	patch, err := api.Named[T](in)
-	if err != nil {
-		panic(err)
-	}
-	return patch
-}
 
 // edit is the same wish for a request that is there, whatever its version.
 func edit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 	return api.ConnectionRequestEdit{RequestFields: in.RequestFields}
 }
 
-type stepper = func(context.Context, api.Runner, api.At, api.ConnectionRequestStep) (api.ConnectionRequest, error)
-
-func stepBy(o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest]) stepper {
-	return func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
-		return api.Run(ctx, s, o, at, in)
-	}
-}
-
-// steps are the operations that take a request a step further.
-var steps = map[string]stepper{
-	"submit": stepBy(api.Do.SubmitConnectionRequest), "withdraw": stepBy(api.Do.WithdrawConnectionRequest), "return": stepBy(api.Do.ReturnConnectionRequest),
-	"approve": func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
-		return api.Run(ctx, s, api.Do.ApproveConnectionRequest, at, api.ConnectionRequestApproval{ConnectionRequestStep: in})
-	},
-	"activate": stepBy(api.Do.ActivateConnectionRequest), "disable": stepBy(api.Do.DisableConnectionRequest), "enable": stepBy(api.Do.EnableConnectionRequest),
-}
-
 var intoForce = []string{"submit", "approve", "activate"}
-
-// steps takes a request through steps that must be allowed.
-func (h *harness) steps(t *testing.T, r api.ConnectionRequest, names ...string) api.ConnectionRequest {
-	t.Helper()
-	for _, name := range names {
-		next, err := steps[name](t.Context(), h.Service, at(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "look again"})
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		r = next
-	}
-	return r
-}
-
-// request makes one and takes it through steps.
-func (h *harness) request(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
-	t.Helper()
-	return h.steps(t, run(t, h, api.Do.CreateConnectionRequest, asOwner(org), saying(in)), names...)
-}
 
 func TestConnectionRequest_fromDraftToForce(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer))
-	if r.Discovery.Issuer != issuer.URL || r.State != "draft" || r.ClientSecret != "given" || r.Author != owner {
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	if r.Discovery.Issuer != issuer.URL || r.State != "draft" || r.ClientSecret != "given" || r.Author != apitest.Owner {
 		t.Fatalf("made %+v with %+v", r, r.Discovery)
 	}
 	if want := []api.ConnectionRequestDomain{{Name: "acme.example", State: "pending"}}; !slices.Equal(r.Domains, want) {
 		t.Fatalf("domains %+v", r.Domains)
 	}
-	refused(t, h, api.Do.GetConnection, at(org, r.Connection), directory.KindNotFound, "") // a draft has none
+	apitest.WantRefusal(t, h, api.Do.GetConnection, apitest.At(org, r.Connection), directory.KindNotFound, "") // a draft has none
 	setup := r.ConnectionSetup
 	if !strings.HasSuffix(setup.RedirectURI, "/signin-oidc/"+r.Connection) {
 		t.Fatalf("the provider is to call back at %s", setup.RedirectURI)
 	}
-	r = h.steps(t, r, "submit", "return")
-	if r.Note != "look again" || r.Reviewer != actor || r.State != "changes_requested" {
+	r = h.TakeSteps(t, r, "submit", "return")
+	if r.Note != "look again" || r.Reviewer != apitest.Actor || r.State != "changes_requested" {
 		t.Fatalf("returned %+v", r)
 	}
-	r = h.steps(t, r, intoForce...)
+	r = h.TakeSteps(t, r, intoForce...)
 	enabled := func(want bool) {
 		t.Helper()
-		if c := run(t, h, api.Do.GetConnection, at(org, r.Connection)); c.Enabled != want || c.Issuer != issuer.URL || c.ConnectionSetup != setup {
+		if c := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, r.Connection)); c.Enabled != want || c.Issuer != issuer.URL || c.ConnectionSetup != setup {
 			t.Fatalf("the request is %s: %+v", r.State, c)
 		}
 		h.wantSecrets(t, org, r.Connection, "hush", "")
 	}
 	enabled(true)
-	got := run(t, h, api.Do.GetOrganization, at(org))
+	got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org))
 	if !slices.Equal(got.BreakGlass, []string{"help@it.acme.example"}) || !got.Phone.MayChange || len(got.Domains) != 0 {
 		t.Fatalf("the organization is %+v", got)
 	}
 	if len(r.Changes) != 0 || r.ClientSecret != "kept" {
 		t.Fatalf("in force and %+v, secret %s", r.Changes, r.ClientSecret)
 	}
-	r = h.steps(t, r, "disable")
+	r = h.TakeSteps(t, r, "disable")
 	enabled(false)
-	r = h.steps(t, r, "enable")
-	refused(t, h, api.Do.DeleteConnectionRequest, asOwner(org, r.ID), directory.KindConflict, "state")
+	r = h.TakeSteps(t, r, "enable")
+	apitest.WantRefusal(t, h, api.Do.DeleteConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
 	enabled(true)
 }
 
@@ -127,22 +74,22 @@ func TestStepConnectionRequest_states(t *testing.T) {
 		"active":            {intoForce, []string{"disable"}},
 		"disabled":          {[]string{"submit", "approve", "activate", "disable"}, []string{"enable"}},
 	} {
-		for name, step := range steps {
+		for name, step := range apitest.Steps {
 			t.Run(from+" "+name, func(t *testing.T) {
 				h := newHarness(t)
-				r := h.request(t, h.organization(t, "acme"), wish(admintest.NewIssuer(t)), test.path...)
+				r := h.CreateRequest(t, h.CreateOrganization(t, "acme"), apitest.NewConnectionRequest(admintest.NewIssuer(t)), test.path...)
 				if r.State != from {
 					t.Fatalf("the request is %s", r.State)
 				}
-				_, err := step(t.Context(), h.Service, at(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "x"})
+				_, err := step(t.Context(), h.Service, apitest.At(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "x"})
 				if slices.Contains(test.allowed, name) {
 					if err != nil {
 						t.Fatal(err)
 					}
 					return
 				}
-				wantError(t, err, directory.KindConflict, "state")
-				if now := run(t, h, api.Do.GetConnectionRequest, at(r.Organization.ID, r.ID)); now.Version != r.Version {
+				apitest.WantError(t, err, directory.KindConflict, "state")
+				if now := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(r.Organization.ID, r.ID)); now.Version != r.Version {
 					t.Fatalf("a refused step made %+v", now)
 				}
 			})
@@ -152,8 +99,8 @@ func TestStepConnectionRequest_states(t *testing.T) {
 
 func TestStepConnectionRequest_refusals(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer), "submit")
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
 	for name, test := range map[string]struct {
 		step  string
 		in    api.ConnectionRequestStep
@@ -167,13 +114,13 @@ func TestStepConnectionRequest_refusals(t *testing.T) {
 		"approve another version":   {"approve", api.ConnectionRequestStep{Version: r.Version - 1}, directory.KindStale, "version"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := steps[test.step](t.Context(), h.Service, at(org, r.ID), test.in)
-			wantError(t, err, test.kind, test.field)
+			_, err := apitest.Steps[test.step](t.Context(), h.Service, apitest.At(org, r.ID), test.in)
+			apitest.WantError(t, err, test.kind, test.field)
 		})
 	}
-	refused(t, h, api.Do.WithdrawConnectionRequest, at(h.organization(t, "other"), r.ID), directory.KindNotFound, "")
-	run(t, h, api.Do.ReturnConnectionRequest, at(org, r.ID), api.ConnectionRequestStep{Note: "one\r\n\ttwo"})
-	if r = run(t, h, api.Do.GetConnectionRequest, at(org, r.ID)); r.Note != "one\n\ttwo" {
+	apitest.WantRefusal(t, h, api.Do.WithdrawConnectionRequest, apitest.At(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.ReturnConnectionRequest, apitest.At(org, r.ID), api.ConnectionRequestStep{Note: "one\r\n\ttwo"})
+	if r = apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, r.ID)); r.Note != "one\n\ttwo" {
 		t.Fatalf("note %q", r.Note)
 	}
 }
@@ -181,26 +128,26 @@ func TestStepConnectionRequest_refusals(t *testing.T) {
 // What was reviewed is what is activated: an edit takes an approved request back to a draft.
 func TestEditConnectionRequest_undoesTheReview(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer), intoForce[:2]...)
-	in := edit(wish(issuer))
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce[:2]...)
+	in := edit(apitest.NewConnectionRequest(issuer))
 	in.ClientID = "another"
-	edited := run(t, h, api.Do.EditConnectionRequest, asOwner(org, r.ID), saying(in))
+	edited := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), apitest.FullPatch(in))
 	if edited.State != "draft" || edited.Connection != r.Connection {
 		t.Fatalf("edited %+v", edited)
 	}
-	refused(t, h, api.Do.ActivateConnectionRequest, asOwner(org, r.ID), directory.KindConflict, "state")
+	apitest.WantRefusal(t, h, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
 	stale := in
 	stale.Version = r.Version
-	refused(t, h, api.Do.EditConnectionRequest, asOwner(org, r.ID), directory.KindStale, "version", saying(stale))
-	h.steps(t, edited, intoForce...)
-	refused(t, h, api.Do.EditConnectionRequest, asOwner(org, r.ID), directory.KindConflict, "state", saying(in))
+	apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindStale, "version", apitest.FullPatch(stale))
+	h.TakeSteps(t, edited, intoForce...)
+	apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state", apitest.FullPatch(in))
 }
 
 // edits edits a request of an organization, and checks which secret its connection would have then.
 func (h *harness) edits(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
-	if r := run(t, h, api.Do.EditConnectionRequest, asOwner(org, id), saying(edit(in))); r.ClientSecret != secret {
+	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id), apitest.FullPatch(edit(in))); r.ClientSecret != secret {
 		t.Fatalf("the client secret is %s, want %s", r.ClientSecret, secret)
 	}
 }
@@ -208,9 +155,9 @@ func (h *harness) edits(t *testing.T, org, id string, in api.NewConnectionReques
 // A secret is never shown to another party than the one it was given for.
 func TestAttack44_requestKeepsNoSecretForAnother(t *testing.T) {
 	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer))
-	keep := wish(issuer)
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	keep := apitest.NewConnectionRequest(issuer)
 	keep.ClientSecret, keep.Issuer = "", issuer.URL+"/"
 	h.edits(t, org, r.ID, keep, "given")
 	for name, change := range map[string]func(*api.NewConnectionRequest){
@@ -220,107 +167,107 @@ func TestAttack44_requestKeepsNoSecretForAnother(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			moved := keep
 			change(&moved)
-			refused(t, h, api.Do.EditConnectionRequest, asOwner(org, r.ID), directory.KindInvalid, "client_secret", saying(edit(moved)))
-			if now := run(t, h, api.Do.GetConnectionRequest, at(org, r.ID)); now.ClientSecret != "given" || now.Issuer != r.Issuer || now.ClientID != r.ClientID {
+			apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(edit(moved)))
+			if now := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, r.ID)); now.ClientSecret != "given" || now.Issuer != r.Issuer || now.ClientID != r.ClientID {
 				t.Fatalf("refused, and now %+v", now)
 			}
 			moved.AuthMethod = "private_key_jwt"
 			h.edits(t, org, r.ID, moved, "not_needed")
-			if stored, _ := h.stored(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(stored.ClientSecret) != 0 {
+			if stored, _ := h.StoredOrganization(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(stored.ClientSecret) != 0 {
 				t.Fatal("the ledger still has the secret")
 			}
 			h.edits(t, org, r.ID, keep, "missing") // it does not come back
-			refused(t, h, api.Do.SubmitConnectionRequest, asOwner(org, r.ID), directory.KindInvalid, "client_secret")
-			h.edits(t, org, r.ID, wish(issuer), "given")
+			apitest.WantRefusal(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret")
+			h.edits(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
 		})
 	}
 	t.Run("of the connection", func(t *testing.T) {
-		r := h.steps(t, run(t, h, api.Do.GetConnectionRequest, at(org, r.ID)), intoForce...)
-		change := wish(other)
+		r := h.TakeSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, r.ID)), intoForce...)
+		change := apitest.NewConnectionRequest(other)
 		change.Connection, change.ClientSecret = r.Connection, ""
-		next := h.request(t, org, change)
+		next := h.CreateRequest(t, org, change)
 		if next.ClientSecret != "missing" {
 			t.Fatalf("secret %s", next.ClientSecret)
 		}
-		same := wish(issuer)
+		same := apitest.NewConnectionRequest(issuer)
 		same.ClientSecret = ""
 		h.edits(t, org, next.ID, same, "kept") // as the connection is
-		refused(t, h, api.Do.EditConnectionRequest, asOwner(org, next.ID), directory.KindInvalid, "client_secret", saying(edit(change)))
-		h.edits(t, org, next.ID, wish(other), "given")
+		apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(edit(change)))
+		h.edits(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
 		h.edits(t, org, next.ID, change, "not_needed")
 		change.AuthMethod = ""
 		h.edits(t, org, next.ID, change, "missing")
-		refused(t, h, api.Do.SubmitConnectionRequest, asOwner(org, next.ID), directory.KindInvalid, "client_secret")
+		apitest.WantRefusal(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret")
 	})
 }
 
 // A client that another connection of the region has is refused before anybody reviews it, and whose it is is not said.
 func TestConnectionRequest_clientOfAnother(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.organization(t, "acme"), h.organization(t, "other")
-	in := wish(issuer)
+	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	in := apitest.NewConnectionRequest(issuer)
 	in.Issuer += "/"
-	early := h.request(t, org, wish(issuer))
-	late := h.request(t, org, wish(issuer), "submit")
-	ready := h.request(t, org, wish(issuer), intoForce[:2]...)
-	taken := wish(issuer)
+	early := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	late := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
+	ready := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce[:2]...)
+	taken := apitest.NewConnectionRequest(issuer)
 	taken.Domains, taken.BreakGlass = nil, nil
-	holder := h.request(t, other, taken, intoForce...)
+	holder := h.CreateRequest(t, other, taken, intoForce...)
 	discreet := func(words string) {
 		t.Helper()
 		if strings.Contains(words, other) || strings.Contains(words, holder.Connection) {
 			t.Error(words)
 		}
 	}
-	discreet(refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindConflict, "client_id", saying(in)))
-	discreet(refused(t, h, api.Do.EditConnectionRequest, asOwner(org, early.ID), directory.KindConflict, "client_id", saying(edit(in))))
+	discreet(apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "client_id", apitest.FullPatch(in)))
+	discreet(apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), directory.KindConflict, "client_id", apitest.FullPatch(edit(in))))
 	for step, r := range map[string]api.ConnectionRequest{"submit": early, "approve": late, "activate": ready} {
-		_, err := steps[step](t.Context(), h.Service, at(org, r.ID), api.ConnectionRequestStep{Version: r.Version})
-		wantError(t, err, directory.KindConflict, "client_id")
+		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.At(org, r.ID), api.ConnectionRequestStep{Version: r.Version})
+		apitest.WantError(t, err, directory.KindConflict, "client_id")
 		discreet(err.Error())
 	}
 	in.ClientID = "our own"
-	run(t, h, api.Do.EditConnectionRequest, asOwner(org, early.ID), saying(edit(in)))
+	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(edit(in)))
 	// In the organization itself it is said which connection that is; a request for it may go on.
-	if words := refused(t, h, api.Do.CreateConnectionRequest, asOwner(other), directory.KindConflict, "client_id", saying(taken)); !strings.Contains(words, strconv.Quote(holder.Name)) || strings.Contains(words, holder.Connection) {
+	if words := apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict, "client_id", apitest.FullPatch(taken)); !strings.Contains(words, strconv.Quote(holder.Name)) || strings.Contains(words, holder.Connection) {
 		t.Errorf("at home: %s", words)
 	}
 	taken.Connection, taken.JustInTime = holder.Connection, true
-	h.request(t, other, taken, intoForce...)
+	h.CreateRequest(t, other, taken, intoForce...)
 }
 
 // lastAudit returns the newest row of an organization's audit log.
 func (h *harness) lastAudit(t *testing.T, org string) api.AuditRow {
 	t.Helper()
-	return run(t, h, api.Do.ListAudit, at(org), api.AuditQuery{Paging: api.Paging{PageSize: 1}}).Rows[0]
+	return apitest.Run(t, h, api.Do.ListAudit, apitest.At(org), api.AuditQuery{Paging: api.Paging{PageSize: 1}}).Rows[0]
 }
 
 // A provider at the shared redirect address that does not say who it is takes the operator's word, which the log keeps.
 func TestConnectionRequest_trustSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	in := wish(issuer)
+	org := h.CreateOrganization(t, "acme")
+	in := apitest.NewConnectionRequest(issuer)
 	in.SharedRedirect = true
-	r := h.request(t, org, in, "submit")
+	r := h.CreateRequest(t, org, in, "submit")
 	approval := api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}
-	refused(t, h, api.Do.ApproveConnectionRequest, at(org, r.ID), directory.KindConflict, "trust_shared_callback", approval)
+	apitest.WantRefusal(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), directory.KindConflict, "trust_shared_callback", approval)
 	approval.TrustSharedCallback, approval.Note = true, strings.Repeat("x", directory.MaxNote)
-	refused(t, h, api.Do.ApproveConnectionRequest, at(org, r.ID), directory.KindInvalid, "note", approval)
+	apitest.WantRefusal(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), directory.KindInvalid, "note", approval)
 	approval.Note = " We know them. "
-	r = run(t, h, api.Do.ApproveConnectionRequest, at(org, r.ID), approval)
+	r = apitest.Run(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), approval)
 	if !strings.HasPrefix(r.Note, "Trusted at the shared redirect address") || !strings.HasSuffix(r.Note, "\nWe know them.") {
 		t.Fatalf("note %q", r.Note)
 	}
 	if row := h.lastAudit(t, org); row.Event != "request.approved" || row.Detail != r.Note {
 		t.Errorf("audit %+v", row)
 	}
-	h.steps(t, r, "activate")
+	h.TakeSteps(t, r, "activate")
 
 	// Where it says who it is, or has an address of its own, no confirmation of trust is needed, and none is noted.
 	issuer.Set("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
-	if r := h.request(t, org, in, "submit", "approve"); r.Note != "look again" {
+	if r := h.CreateRequest(t, org, in, "submit", "approve"); r.Note != "look again" {
 		t.Errorf("note %q", r.Note)
 	}
 }
@@ -328,12 +275,12 @@ func TestConnectionRequest_trustSharedCallback(t *testing.T) {
 // So does the operator who puts such a connection.
 func TestPutConnection_trustSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	f := fields(issuer)
+	org := h.CreateOrganization(t, "acme")
+	f := apitest.NewConnection(issuer)
 	f.SharedRedirect = true
-	refused(t, h, api.Do.CreateConnection, at(org), directory.KindConflict, "trust_shared_callback", f)
+	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindConflict, "trust_shared_callback", f)
 	f.TrustSharedCallback = true
-	id := run(t, h, api.Do.CreateConnection, at(org), f).ID
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f).ID
 	audited := func(want string) {
 		t.Helper()
 		if row := h.lastAudit(t, org); row.Event != "connection.changed" || row.Detail != want {
@@ -342,21 +289,21 @@ func TestPutConnection_trustSharedCallback(t *testing.T) {
 	}
 	audited("created, shared_callback_trusted")
 	f.ClientSecret, f.SharedRedirect = "", false
-	run(t, h, api.Do.ReplaceConnection, at(org, id), f)
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f)
 	audited("shared_redirect")
 	f.SharedRedirect = true
-	run(t, h, api.Do.ReplaceConnection, at(org, id), f)
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f)
 	audited("shared_redirect, shared_callback_trusted")
 }
 
 func TestConnectionRequest_changesAConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	id := h.request(t, org, wish(issuer), intoForce...).Connection
-	change := wish(issuer)
+	org := h.CreateOrganization(t, "acme")
+	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce...).Connection
+	change := apitest.NewConnectionRequest(issuer)
 	change.Connection, change.ClientSecret, change.Scopes, change.JustInTime = id, "newer", nil, true
 	change.BreakGlass, change.Domains = nil, []string{"acme.test"}
-	second := h.request(t, org, change)
+	second := h.CreateRequest(t, org, change)
 	want := []api.Change{
 		{Field: "client_secret", From: nil, To: "changed"},
 		{Field: "scopes", From: []string{"groups"}, To: nil},
@@ -368,13 +315,13 @@ func TestConnectionRequest_changesAConnection(t *testing.T) {
 	if !reflect.DeepEqual(second.Changes, want) {
 		t.Fatalf("changes %+v", second.Changes)
 	}
-	refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindConflict, "connection", saying(change))
-	h.steps(t, second, intoForce...)
-	if c := run(t, h, api.Do.GetConnection, at(org, id)); !c.JustInTime || !slices.Equal(c.Domains, []string{"acme.test"}) {
+	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "connection", apitest.FullPatch(change))
+	h.TakeSteps(t, second, intoForce...)
+	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, id)); !c.JustInTime || !slices.Equal(c.Domains, []string{"acme.test"}) {
 		t.Fatalf("changed to %+v", c)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
-	if all := run(t, h, api.Do.ListConnectionRequests, at(org)).Requests; len(all) != 2 || all[0].State != "disabled" || all[1].State != "active" {
+	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.At(org)).Requests; len(all) != 2 || all[0].State != "disabled" || all[1].State != "active" {
 		t.Fatalf("requests %+v", all)
 	}
 }
@@ -382,30 +329,30 @@ func TestConnectionRequest_changesAConnection(t *testing.T) {
 // A connection that gives up its secret has none any more, nor its end; the reviewer sees that.
 func TestConnectionRequest_changesMethod(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	in := wish(issuer)
+	org := h.CreateOrganization(t, "acme")
+	in := apitest.NewConnectionRequest(issuer)
 	in.SecretExpires = new(time.Now().Add(day))
-	in.Connection = h.request(t, org, in, intoForce...).Connection
+	in.Connection = h.CreateRequest(t, org, in, intoForce...).Connection
 	in.ClientSecret, in.SecretExpires, in.AuthMethod = "", nil, "private_key_jwt"
-	second := h.request(t, org, in)
+	second := h.CreateRequest(t, org, in)
 	if len(second.Changes) == 0 || second.Changes[0].Field != "client_secret_expires_at" || second.Changes[0].To != nil {
 		t.Errorf("changes %+v", second.Changes)
 	}
-	h.steps(t, second, intoForce...)
+	h.TakeSteps(t, second, intoForce...)
 	h.wantSecrets(t, org, in.Connection, "", "")
-	if c := run(t, h, api.Do.GetConnection, at(org, in.Connection)); c.SecretExpires != nil {
+	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, in.Connection)); c.SecretExpires != nil {
 		t.Errorf("%+v", c)
 	}
 	in.AuthMethod = "client_secret_post"
-	if third := h.request(t, org, in); third.ClientSecret != "missing" {
+	if third := h.CreateRequest(t, org, in); third.ClientSecret != "missing" {
 		t.Errorf("back without a secret: %s", third.ClientSecret)
 	}
 }
 
 func TestCreateConnectionRequest_refusals(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.organization(t, "acme"), h.organization(t, "other")
-	run(t, h, api.Do.UpdateOrganization, at(other), change(`{"domains": ["taken.example"]}`))
+	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(other), apitest.OrganizationPatch(`{"domains": ["taken.example"]}`))
 	past := time.Now().Add(-time.Hour)
 	for name, test := range map[string]struct {
 		change func(*api.NewConnectionRequest)
@@ -432,40 +379,40 @@ func TestCreateConnectionRequest_refusals(t *testing.T) {
 		"no such connection": {func(f *api.NewConnectionRequest) { f.Connection = "nothing" }, directory.KindInvalid, "connection"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in := wish(issuer)
+			in := apitest.NewConnectionRequest(issuer)
 			test.change(&in)
-			refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), test.kind, test.field, saying(in))
+			apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), test.kind, test.field, apitest.FullPatch(in))
 		})
 	}
 	if issuer.Asked() != 0 {
 		t.Fatal("the network was asked for a request that could be refused without it")
 	}
-	if claims := run(t, h, api.Do.ListDomains, at(org)).Domains; len(claims) != 0 {
+	if claims := apitest.Run(t, h, api.Do.ListDomains, apitest.At(org)).Domains; len(claims) != 0 {
 		t.Fatalf("refused requests left %+v", claims)
 	}
-	refused(t, h, api.Do.CreateConnectionRequest, at("nobody"), directory.KindNotFound, "", saying(wish(issuer)))
+	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.At("nobody"), directory.KindNotFound, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 }
 
 // Somebody who makes many at once gets as many as there may be.
 func TestCreateConnectionRequest_bound(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
+	org := h.CreateOrganization(t, "acme")
 	var group sync.WaitGroup
 	errs := make([]error, directory.MaxConnectionRequests+5)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.CreateConnectionRequest, asOwner(org), saying(wish(issuer)))
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 		})
 	}
 	group.Wait()
 	full := 0
 	for _, err := range errs {
 		if err != nil {
-			wantError(t, err, directory.KindTooLarge, "")
+			apitest.WantError(t, err, directory.KindTooLarge, "")
 			full++
 		}
 	}
-	if all := run(t, h, api.Do.ListConnectionRequests, at(org)).Requests; len(all) != directory.MaxConnectionRequests || full != 5 {
+	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.At(org)).Requests; len(all) != directory.MaxConnectionRequests || full != 5 {
 		t.Fatalf("%d requests, %d refused", len(all), full)
 	}
 }
@@ -473,10 +420,10 @@ func TestCreateConnectionRequest_bound(t *testing.T) {
 // Of many activations at once one counts; the others find the request in force.
 func TestStepConnectionRequest_atOnce(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer), intoForce[:2]...)
-	oneWins(t, directory.KindConflict, "state", func(int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, asOwner(org, r.ID), api.ConnectionRequestStep{})
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce[:2]...)
+	apitest.WantOneWinner(t, directory.KindConflict, "state", func(int) error {
+		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), api.ConnectionRequestStep{})
 		return err
 	})
 }
@@ -484,16 +431,16 @@ func TestStepConnectionRequest_atOnce(t *testing.T) {
 func TestReviewConnectionRequests(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	for _, slug := range []string{"a", "b", "c"} {
-		org := h.organization(t, slug)
-		in := wish(issuer)
+		org := h.CreateOrganization(t, slug)
+		in := apitest.NewConnectionRequest(issuer)
 		in.Domains, in.BreakGlass = nil, nil
-		h.request(t, org, in)
+		h.CreateRequest(t, org, in)
 		in.ClientID = slug
-		h.request(t, org, in, "submit")
+		h.CreateRequest(t, org, in, "submit")
 	}
 	seen := map[string]bool{}
-	turn(2, func(p api.Paging) api.NextPage {
-		page := run(t, h, api.Do.ReviewConnectionRequests, at(), api.ConnectionRequestQuery{State: "submitted", Paging: p})
+	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+		page := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.At(), api.ConnectionRequestQuery{State: "submitted", Paging: p})
 		for _, r := range page.Requests {
 			if r.State != "submitted" || seen[r.Organization.Slug] || len(r.Changes) == 0 {
 				t.Fatalf("listed %+v", r)
@@ -505,29 +452,30 @@ func TestReviewConnectionRequests(t *testing.T) {
 	if len(seen) != 3 {
 		t.Fatalf("seen %v", seen)
 	}
-	if all := run(t, h, api.Do.ReviewConnectionRequests, at()).Requests; len(all) != 6 {
+	if all := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.At()).Requests; len(all) != 6 {
 		t.Fatalf("all are %d", len(all))
 	}
-	refused(t, h, api.Do.ReviewConnectionRequests, at(), directory.KindInvalid, "page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
+	apitest.WantRefusal(t, h, api.Do.ReviewConnectionRequests, apitest.At(), directory.KindInvalid, "page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
 func TestConnectionRequest_plan(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer))
-	h.settle(t, api.Settings{Plans: []api.Plan{syncOnly}, DefaultPlan: syncOnly.Name})
-	refused(t, h, api.Do.CreateConnectionRequest, asOwner(org), directory.KindForbidden, "", saying(wish(issuer)))
-	refused(t, h, api.Do.SubmitConnectionRequest, asOwner(org, r.ID), directory.KindForbidden, "")
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	syncOnly := api.Plan{Name: "sync-only", SCIM: true}
+	h.PutSettings(t, api.Settings{Plans: []api.Plan{syncOnly}, DefaultPlan: syncOnly.Name})
+	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindForbidden, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+	apitest.WantRefusal(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindForbidden, "")
 }
 
 func TestCheckConnectionRequest(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org := h.organization(t, "acme")
-	r := h.request(t, org, wish(issuer))
-	if discovery := run(t, h, api.Do.CheckConnectionRequest, at(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
+	org := h.CreateOrganization(t, "acme")
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	if discovery := apitest.Run(t, h, api.Do.CheckConnectionRequest, apitest.At(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
 		t.Fatalf("%+v", discovery)
 	}
 	issuer.Set("issuer", "https://evil.example")
-	refused(t, h, api.Do.CheckConnectionRequest, at(org, r.ID), directory.KindInvalid, "issuer")
-	refused(t, h, api.Do.CheckConnectionRequest, at(h.organization(t, "other"), r.ID), directory.KindNotFound, "")
+	apitest.WantRefusal(t, h, api.Do.CheckConnectionRequest, apitest.At(org, r.ID), directory.KindInvalid, "issuer")
+	apitest.WantRefusal(t, h, api.Do.CheckConnectionRequest, apitest.At(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
 }

@@ -1,0 +1,281 @@
+package apitest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"domicile/admin"
+	"domicile/admin/admintest"
+	"domicile/fsm"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/egress"
+	"domicile/internal/egress/dnstest"
+	"domicile/internal/egress/egresstest"
+	"domicile/internal/seal"
+	"domicile/oidc"
+)
+
+// The actors of At and AsOwner.
+const (
+	Actor = "operator"
+	Owner = "user:root"
+)
+
+// Harness is a console over a real ledger.
+type Harness struct {
+	*admin.Service
+	Ledger  *fsmtest.Ledger
+	Crew    *admintest.Crew
+	Keyring *seal.Keyring
+	DNS     *dnstest.Server
+	Refuses func(*directory.Connection) (newest, all bool) // what providers say of our client secrets
+}
+
+// New returns a Harness with an empty ledger.
+func New(t *testing.T) *Harness {
+	t.Helper()
+	h := &Harness{
+		Ledger: admintest.NewLedger(t), Crew: admintest.NewCrew("us-1", "us-2"), Keyring: seal.GenerateKeyring(), DNS: dnstest.New(t),
+		Refuses: func(*directory.Connection) (newest, all bool) { return false, false },
+	}
+	h.Restart(t, h.DNS)
+	return h
+}
+
+// Restart makes a new service, with these resolvers.
+func (h *Harness) Restart(t *testing.T, servers ...*dnstest.Server) {
+	t.Helper()
+	d := Deps(t, h)
+	cfg := egress.DNSConfig{Timeout: 500 * time.Millisecond}
+	for _, server := range servers {
+		cfg.Servers = append(cfg.Servers, server.Address)
+	}
+	var err error
+	if d.DNS, err = egress.NewResolver(cfg); err != nil {
+		t.Fatal(err)
+	}
+	if h.Service, err = admin.New(d); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// CreateOrganization makes one with this slug.
+func (h *Harness) CreateOrganization(t *testing.T, slug string) string {
+	t.Helper()
+	return Run(t, h, api.Do.CreateOrganization, At(), api.NewOrganization{Slug: slug, OrganizationFields: api.OrganizationFields{Name: slug}}).ID
+}
+
+// StoredOrganization returns what the ledger has of an organization.
+func (h *Harness) StoredOrganization(org string) *state.Organization {
+	o, _ := h.Ledger.FSM.View().Organization(directory.OrganizationID(org))
+	return o
+}
+
+// PutSettings puts settings, whatever was there.
+func (h *Harness) PutSettings(t *testing.T, s api.Settings) {
+	t.Helper()
+	Run(t, h, api.Do.PutSettings, At(), SettingsPatch(s))
+}
+
+// SignIn gives a user a session through the connection, as the subject.
+func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject string) string {
+	t.Helper()
+	id := seal.NewID()
+	_, cookie := seal.MintToken("dom_us_session_")
+	_, transaction := seal.MintToken("t")
+	h.Ledger.Must(c.Organization, &command.OpenSession{
+		ID: directory.SessionID(id), Hash: cookie, User: directory.ResourceID(user), Connection: c.ID, ConnectionVersion: c.Version,
+		Transaction: transaction, TransactionExpiry: directory.Time(h.Ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
+		Issuer: c.Issuer, Subject: subject, SessionDetails: command.SessionDetails{Agent: "Firefox on Linux", Address: "192.0.2.7"},
+	})
+	return id
+}
+
+// StoredConnection returns what the ledger has of one.
+func (h *Harness) StoredConnection(t *testing.T, org, id string) *directory.Connection {
+	t.Helper()
+	c, ok := h.StoredOrganization(org).Connection(directory.ConnectionID(id))
+	if !ok {
+		t.Fatalf("the ledger has no connection %q", id)
+	}
+	return c
+}
+
+// ClaimDomain claims a domain as the owner of the organization.
+func (h *Harness) ClaimDomain(t *testing.T, org, name string) api.Domain {
+	t.Helper()
+	return Run(t, h, api.Do.ClaimDomain, AsOwner(org), api.NewDomain{Name: name})
+}
+
+// CreateRequest makes one and takes it through steps.
+func (h *Harness) CreateRequest(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
+	t.Helper()
+	return h.TakeSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), FullPatch(in)), names...)
+}
+
+// TakeSteps takes a request through steps that must be allowed.
+func (h *Harness) TakeSteps(t *testing.T, r api.ConnectionRequest, names ...string) api.ConnectionRequest {
+	t.Helper()
+	for _, name := range names {
+		next, err := Steps[name](t.Context(), h.Service, At(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "look again"})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		r = next
+	}
+	return r
+}
+
+// Steps are the operations that take a request a step further.
+var Steps = map[string]StepFunc{
+	"submit": stepBy(api.Do.SubmitConnectionRequest), "withdraw": stepBy(api.Do.WithdrawConnectionRequest), "return": stepBy(api.Do.ReturnConnectionRequest),
+	"approve": func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
+		return api.Run(ctx, s, api.Do.ApproveConnectionRequest, at, api.ConnectionRequestApproval{ConnectionRequestStep: in})
+	},
+	"activate": stepBy(api.Do.ActivateConnectionRequest), "disable": stepBy(api.Do.DisableConnectionRequest), "enable": stepBy(api.Do.EnableConnectionRequest),
+}
+
+// Deps returns the dependencies of the harness's service, without a DNS resolver.
+func Deps(t testing.TB, h *Harness) admin.Deps {
+	return admin.Deps{
+		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Crew, Keyring: h.Keyring, Identity: admintest.Identity,
+		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
+		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, Last: egresstest.Loopback(t)}),
+		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, LocksOut: oidc.LocksOut,
+		Refuses: func(_ context.Context, c *directory.Connection) (newest, all bool) { return h.Refuses(c) },
+	}
+}
+
+// At is where the operator asks something: an organization, what is in it, and what is below that.
+func At(place ...string) api.At {
+	place = append(place, "", "", "")
+	return api.At{Caller: api.Caller{Actor: Actor, Authority: api.Operator}, Organization: place[0], ID: place[1], Below: place[2]}
+}
+
+// AsOwner is At for the organization's owner.
+func AsOwner(place ...string) api.At {
+	there := At(place...)
+	there.Caller = api.Caller{Actor: Owner, Authority: api.Owner, Organization: there.Organization}
+	return there
+}
+
+// Run has the console do what it must not refuse. What is not sent is zero.
+func Run[In, Out any](t *testing.T, r api.Runner, o api.Operation[In, Out], at api.At, in ...In) Out {
+	t.Helper()
+	out, err := api.Run(t.Context(), r, o, at, append(in, *new(In))[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// WantRefusal has the console refuse something, and returns its words.
+func WantRefusal[In, Out any](
+	t *testing.T, r api.Runner, o api.Operation[In, Out], at api.At, kind directory.Kind, field string, in ...In,
+) string {
+	t.Helper()
+	_, err := api.Run(t.Context(), r, o, at, append(in, *new(In))[0])
+	WantError(t, err, kind, field)
+	return err.Error()
+}
+
+// EachPage asks for page after page.
+func EachPage(size int, ask func(api.Paging) api.NextPage) {
+	for p := (api.Paging{PageSize: size}); ; {
+		if p.PageToken = ask(p).NextPageToken; p.PageToken == "" {
+			return
+		}
+	}
+}
+
+// WantError checks kind and field.
+func WantError(t *testing.T, err error, kind directory.Kind, field string) {
+	t.Helper()
+	e, ok := errors.AsType[*directory.Error](err)
+	if !ok || e.Kind != kind || e.Field != field {
+		t.Fatalf("error is %v, want %s about %q", err, kind, field)
+	}
+}
+
+// WantOneWinner does something many times at once: one may win, and the others are refused.
+func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i int) error) {
+	t.Helper()
+	errs := make([]error, 12)
+	var group sync.WaitGroup
+	for i := range errs {
+		group.Go(func() { errs[i] = do(i) })
+	}
+	group.Wait()
+	won := 0
+	for _, err := range errs {
+		if err == nil {
+			won++
+			continue
+		}
+		WantError(t, err, kind, field)
+	}
+	if won != 1 {
+		t.Fatalf("%d of %d won", won, len(errs))
+	}
+}
+
+// OrganizationPatch names the members of an organization that a JSON text has.
+func OrganizationPatch(text string) (patch api.Patch[api.OrganizationChange]) {
+	if err := json.Unmarshal([]byte(text), &patch); err != nil {
+		panic(err)
+	}
+	return patch
+}
+
+// SettingsPatch names every setting.
+func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
+	s.NewSCIM = cmp.Or(s.NewSCIM, "off")
+	patch, err := api.Named[api.Settings](s)
+	if err != nil {
+		panic(err)
+	}
+	return patch
+}
+
+// FullPatch is a body that says all that there is to say.
+func FullPatch[T any](in T) api.Patch[T] {
+	patch, err := api.Named[T](in)
+	if err != nil {
+		panic(err)
+	}
+	return patch
+}
+
+// NewConnection returns a valid connection to the issuer.
+func NewConnection(issuer *admintest.Issuer) api.NewConnection {
+	return api.NewConnection{
+		Registration: api.Registration{Issuer: issuer.URL, ClientID: "domicile", Scopes: []string{"groups"}}, ClientSecret: "hush",
+	}
+}
+
+// NewConnectionRequest returns a valid request for a connection to the issuer.
+func NewConnectionRequest(issuer *admintest.Issuer) api.NewConnectionRequest {
+	f := NewConnection(issuer)
+	return api.NewConnectionRequest{RequestFields: api.RequestFields{
+		Registration: f.Registration, ClientSecret: f.ClientSecret, Domains: []string{"Acme.Example"},
+		BreakGlass: []string{"Help@it.acme.example"}, Phone: api.PhonePolicy{MayChange: true},
+	}}
+}
+
+// StepFunc runs one step of a connection request.
+type StepFunc = func(context.Context, api.Runner, api.At, api.ConnectionRequestStep) (api.ConnectionRequest, error)
+
+func stepBy(o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest]) StepFunc {
+	return func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
+		return api.Run(ctx, s, o, at, in)
+	}
+}

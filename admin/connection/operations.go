@@ -1,0 +1,47 @@
+package connection
+
+import (
+	"domicile/admin/ledger"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// Operations returns the API operations that the service implements.
+func (s *Service) Operations() []api.Bound {
+	do := api.Do
+	return []api.Bound{
+		api.Bind(do.PreviewSignIn, s.previewSignIn),
+		api.Bind(do.CreateConnection, s.Put),
+		api.Bind(do.ListConnections, ledger.WithOrganization(s.Ledger, s.listConnections)),
+		api.Bind(do.GetConnection, s.getConnection),
+		api.Bind(do.ReplaceConnection, s.Put),
+		api.Bind(do.DeleteConnection, s.deleteConnection),
+		api.Bind(do.EnableConnection, s.switchConnection(true)),
+		api.Bind(do.DisableConnection, s.switchConnection(false)),
+		api.Bind(do.RotateSecret, s.rotateSecret),
+		api.Bind(do.DropPreviousSecret, s.dropPreviousSecret),
+		api.Bind(do.PinAlgorithm, s.pinAlgorithm),
+		api.Bind(do.ListProviders, s.listProviders),
+		api.Bind(do.CreateConnectionRequest, s.createConnectionRequest),
+		api.Bind(do.ListConnectionRequests, ledger.WithOrganization(s.Ledger, s.listConnectionRequests)),
+		api.Bind(do.GetConnectionRequest, s.getConnectionRequest),
+		api.Bind(do.EditConnectionRequest, s.editConnectionRequest),
+		api.Bind(do.DeleteConnectionRequest, s.deleteConnectionRequest),
+		api.Bind(do.GetConnectionSetup, ledger.WithOrganization(s.Ledger, s.getConnectionSetup)),
+		api.Bind(do.CheckConnectionRequest, ledger.WithOrganization(s.Ledger, s.checkConnectionRequest)),
+		api.Bind(do.SubmitConnectionRequest, s.stepConnectionRequest(directory.StepSubmit)),
+		api.Bind(do.WithdrawConnectionRequest, s.stepConnectionRequest(directory.StepWithdraw)),
+		api.Bind(do.ReturnConnectionRequest, s.stepConnectionRequest(directory.StepReturn)),
+		api.Bind(do.ApproveConnectionRequest, s.approveConnectionRequest),
+		api.Bind(do.ActivateConnectionRequest, s.stepConnectionRequest(directory.StepActivate)),
+		api.Bind(do.DisableConnectionRequest, s.stepConnectionRequest(directory.StepDisable)),
+		api.Bind(do.EnableConnectionRequest, s.stepConnectionRequest(directory.StepEnable)),
+		api.Bind(do.ReviewConnectionRequests, s.reviewConnectionRequests),
+		api.Bind(do.ClaimDomain, s.claimDomain),
+		api.Bind(do.ListDomains, ledger.WithOrganization(s.Ledger, s.listDomains)),
+		api.Bind(do.GetDomain, s.getDomain),
+		api.Bind(do.DeleteDomain, s.deleteDomain),
+		api.Bind(do.VerifyDomain, ledger.WithOrganization(s.Ledger, s.verifyDomain)),
+		api.Bind(do.LookUpDomain, s.lookUpDomain),
+	}
+}
