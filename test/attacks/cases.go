@@ -15,7 +15,7 @@ type attack struct {
 const (
 	cluster    = "cluster"
 	connection = "admin/connection"
-	egress     = "egress"
+	egress     = "internal/egress"
 	e2e        = "test/e2e" // real processes: three nodes, or two regions
 	httpapi    = "httpapi"  // two nodes over one ledger, a real provider and browser
 	oidc       = "oidc"
