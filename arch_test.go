@@ -33,13 +33,14 @@ var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "inte
 // importTable is what the files of a package, tests apart, may import of this module. A package without a row takes the row of
 // the package above it.
 var importTable = map[string][]string{
-	"internal":     {"internal/..."}, // fsm imports internal, never the reverse
-	"internal/api": {},
-	"internal/idp": {},
-	"internal/ui":  {},
+	"internal":         {"internal/..."}, // fsm imports internal, never the reverse
+	"internal/api":     {"internal/message"},
+	"internal/message": {},
+	"internal/idp":     {},
+	"internal/ui":      {"internal/message"},
 
 	"fsm":           {"fsm/command", "fsm/feed", "fsm/dedup", "fsm/state", "fsm/wire", "fsm/directory"},
-	"fsm/directory": {"internal/idp", "internal/seal"},
+	"fsm/directory": {"internal/idp", "internal/message", "internal/seal"},
 	"fsm/wire":      {},
 	"fsm/tree":      {"fsm/directory"},
 	"fsm/dedup":     {"fsm/directory"},
@@ -117,16 +118,17 @@ var libraries = []struct {
 
 // deterministic are the packages of invariant 2, each with the libraries that it may use besides the standard one.
 var deterministic = map[string][]string{
-	"fsm/directory": {"golang.org/x/text"},
-	"internal/idp":  {},
-	"fsm":           {"github.com/hashicorp/raft"},
-	"fsm/wire":      {},
-	"fsm/record":    {},
-	"fsm/command":   {},
-	"fsm/state":     {},
-	"fsm/feed":      {},
-	"fsm/tree":      {"github.com/tidwall/btree"},
-	"fsm/dedup":     {},
+	"fsm/directory":    {"golang.org/x/text"},
+	"internal/idp":     {},
+	"fsm":              {"github.com/hashicorp/raft"},
+	"fsm/wire":         {},
+	"fsm/record":       {},
+	"fsm/command":      {},
+	"fsm/state":        {},
+	"fsm/feed":         {},
+	"fsm/tree":         {"github.com/tidwall/btree"},
+	"fsm/dedup":        {},
+	"internal/message": {},
 }
 
 // impure are packages of the standard library that deterministic packages do without, sub-packages included. purePackages are

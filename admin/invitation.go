@@ -73,7 +73,7 @@ func validateInvited(in *api.NewUser) error {
 		return err
 	}
 	if len(in.DisplayName) > maxDisplayName {
-		return directory.Errorf(directory.KindInvalid, "display_name", "display_name must have at most %d characters", maxDisplayName)
+		return directory.Errorf(directory.KindInvalid, "display_name", "%s must have at most %d characters", "display_name", maxDisplayName)
 	}
 	return directory.ValidateText("display_name", in.DisplayName)
 }

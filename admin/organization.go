@@ -285,7 +285,7 @@ func validateOrganization(org *directory.Organization) error {
 		return err
 	}
 	if len(org.Principal) > maxPrincipal {
-		return directory.Errorf(directory.KindInvalid, "scim_principal", "scim_principal must have at most %d characters", maxPrincipal)
+		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must have at most %d characters", "scim_principal", maxPrincipal)
 	}
 	return org.Validate()
 }

@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/internal/message"
 	"domicile/text"
 )
 
@@ -99,7 +100,7 @@ func within(p api.Period) (func(directory.Time) bool, error) {
 		return nil, err
 	}
 	if until != 0 && until <= since {
-		return nil, directory.Errorf(directory.KindInvalid, "until", "until must be later than since")
+		return nil, directory.Errorf(directory.KindInvalid, "until", "%s must be later than %s", "until", message.Field("since"))
 	}
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }

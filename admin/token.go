@@ -38,7 +38,7 @@ func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToke
 	}
 	if in.Expires != nil {
 		if !in.Expires.After(s.deps.Now()) {
-			return api.CreatedScimToken{}, directory.Errorf(directory.KindInvalid, "expires_at", "expires_at must be in the future")
+			return api.CreatedScimToken{}, directory.Errorf(directory.KindInvalid, "expires_at", "%s must be in the future", "expires_at")
 		}
 		token.Expires = directory.Time(in.Expires.UnixMicro())
 	}

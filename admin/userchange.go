@@ -53,7 +53,7 @@ func (s *Service) changeOf(o *state.Organization, at api.At, u *directory.User, 
 		}
 	}
 	if name == "" || len(name) > maxDisplayName {
-		return nil, directory.Errorf(directory.KindInvalid, "display_name", "display_name must have 1 to %d characters", maxDisplayName)
+		return nil, directory.Errorf(directory.KindInvalid, "display_name", "%s must have 1 to %d characters", "display_name", maxDisplayName)
 	}
 	if err := directory.ValidateText("display_name", name); err != nil {
 		return nil, err

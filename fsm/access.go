@@ -126,7 +126,7 @@ func (tx *applying) grants(o *state.Organization, list []command.Grant, give boo
 	for _, g := range list {
 		user, ok := o.User(g.User)
 		if !ok {
-			return nil, missing("user", g.User)
+			return nil, directory.Errorf(directory.KindNotFound, "", "there is no user %q", g.User)
 		}
 		grant := tx.grant(user.Number, &g)
 		grants = append(grants, grant)
@@ -158,7 +158,7 @@ func (tx *applying) mayBeGiven(o *state.Organization, user *directory.User, gran
 	}
 	if _, made := madeByGroup(o, grant.Team); !made {
 		if _, kept := o.KeptTeam(grant.Team); !kept {
-			return missing("team", grant.Team)
+			return directory.Errorf(directory.KindNotFound, "", "there is no team %q", grant.Team)
 		}
 	}
 	if grant.Override && !o.HasPlace(user, grant.Team, tx.now) {

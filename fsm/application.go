@@ -9,7 +9,8 @@ import (
 )
 
 var applicationRule = putRule{
-	noun: "application", most: directory.MaxApplications, exists: "application %s exists", tooMany: "a region has at most %d applications; delete one first",
+	most: directory.MaxApplications, missing: "there is no application %q", exists: "application %s exists",
+	tooMany: "a region has at most %d applications; delete one first",
 }
 
 func putApplication(tx *applying, p *command.PutApplication) (command.Result, *directory.Error) {
@@ -37,7 +38,7 @@ func putApplication(tx *applying, p *command.PutApplication) (command.Result, *d
 func deleteApplication(tx *applying, p *command.DeleteApplication) (command.Result, *directory.Error) {
 	application, ok := tx.state.Application(p.ID)
 	if !ok {
-		return command.Result{}, missing("application", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no application %q", p.ID)
 	}
 	state.Applications.Delete(tx.state, application)
 	tx.tellByHand("application.deleted", string(p.ID), "", between(tx, application, nil, applicationValues)...)

@@ -227,7 +227,7 @@ func (tx *applying) apply(c *command.Command) (command.Result, *directory.Error)
 func (tx *applying) organization() (*state.Organization, *directory.Error) {
 	o, ok := tx.state.Write(tx.organizationID)
 	if !ok {
-		return nil, missing("organization", tx.organizationID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", tx.organizationID)
 	}
 	return o, nil
 }
@@ -243,11 +243,6 @@ func stale(expected, present uint64) *directory.Error {
 		return nil
 	}
 	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", present, expected)
-}
-
-// missing refuses what is about something that is not there.
-func missing[ID ~string](what string, id ID) *directory.Error {
-	return directory.Errorf(directory.KindNotFound, "", "there is no "+what+" %q", id)
 }
 
 // overtaken is stale for what may be put while it is not there yet: who saw nothing must not undo what another has put since.

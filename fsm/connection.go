@@ -20,7 +20,7 @@ func putConnection(tx *applying, o *state.Organization, p *command.PutConnection
 	if old != nil {
 		version = old.Version
 	} else if p.ExpectVersion != 0 {
-		return command.Result{}, missing("connection", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, version); refusal != nil {
 		return command.Result{}, refusal
@@ -174,7 +174,7 @@ func writeAlgorithm(tx *applying, o *state.Organization, connection *directory.C
 func offerAlgorithm(tx *applying, o *state.Organization, p *command.OfferAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, missing("connection", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
 	}
 	if p.Algorithm == "" || len(p.Algorithm) > directory.MaxAlgorithm {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "algorithm",
@@ -197,7 +197,7 @@ func offerAlgorithm(tx *applying, o *state.Organization, p *command.OfferAlgorit
 func pinAlgorithm(tx *applying, o *state.Organization, p *command.PinAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, missing("connection", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
 	}
 	if p.Algorithm != "" && p.Algorithm != connection.Algorithm && p.Algorithm != connection.AlgorithmOffered {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "algorithm",
@@ -216,7 +216,7 @@ func pinAlgorithm(tx *applying, o *state.Organization, p *command.PinAlgorithm) 
 func deleteConnection(tx *applying, o *state.Organization, p *command.DeleteConnection) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.ID)
 	if !ok {
-		return command.Result{}, missing("connection", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.ID)
 	}
 	supersede(tx, o, p.ID)
 	tx.tellOwner(p.ID, "deleted")

@@ -63,7 +63,7 @@ func connectionRequestBefore(o *state.Organization, p *command.PutConnectionRequ
 	old, had := o.ConnectionRequest(p.ID)
 	switch {
 	case !had && p.ExpectVersion != 0:
-		return missing("connection request", p.ID)
+		return directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
 	case !had && p.ID == "":
 		return directory.Errorf(directory.KindInvalid, "id", "a connection request needs an id")
 	case !had && state.ConnectionRequests.Count(o) >= directory.MaxConnectionRequests:
@@ -87,7 +87,7 @@ func connectionRequestBefore(o *state.Organization, p *command.PutConnectionRequ
 func stepConnectionRequest(tx *applying, o *state.Organization, p *command.StepConnectionRequest) (command.Result, *directory.Error) {
 	old, ok := o.ConnectionRequest(p.ID)
 	if !ok {
-		return command.Result{}, missing("connection request", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -223,7 +223,7 @@ func supersede(tx *applying, o *state.Organization, id directory.ConnectionID) {
 func deleteConnectionRequest(tx *applying, o *state.Organization, p *command.DeleteConnectionRequest) (command.Result, *directory.Error) {
 	request, ok := o.ConnectionRequest(p.ID)
 	if !ok {
-		return command.Result{}, missing("connection request", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
 	}
 	if request.State == directory.ConnectionRequestActive {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "the request is in force; disable it first")

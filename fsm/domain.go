@@ -36,7 +36,7 @@ func putDomain(tx *applying, o *state.Organization, p *command.PutDomain) (comma
 func checkDomain(tx *applying, o *state.Organization, p *command.CheckDomain) (command.Result, *directory.Error) {
 	old, ok := o.Domain(p.Name)
 	if !ok {
-		return command.Result{}, missing("claim to domain", p.Name)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no claim to domain %q", p.Name)
 	}
 	if old.Challenge != p.Challenge {
 		return command.Result{Version: old.Version, Created: old.Created}, nil
@@ -113,7 +113,7 @@ func tellDomain(tx *applying, domain *directory.Domain, what string) {
 func deleteDomain(tx *applying, o *state.Organization, p *command.DeleteDomain) (command.Result, *directory.Error) {
 	domain, ok := o.Domain(p.Name)
 	if !ok {
-		return command.Result{}, missing("claim to domain", p.Name)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no claim to domain %q", p.Name)
 	}
 	state.Domains.Delete(o, domain)
 	changed := ""

@@ -45,7 +45,7 @@ func updateGroup(tx *applying, o *state.Organization, p *command.UpdateGroup) (c
 	}
 	old, ok := o.Group(p.ID)
 	if !ok {
-		return command.Result{}, missing("group", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no group %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -129,7 +129,7 @@ func (tx *applying) addMember(o *state.Organization, group, member directory.Num
 func deleteGroup(tx *applying, o *state.Organization, p *command.DeleteGroup) (command.Result, *directory.Error) {
 	group, ok := o.Group(p.ID)
 	if !ok {
-		return command.Result{}, missing("group", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no group %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, group.Version); refusal != nil {
 		return command.Result{}, refusal

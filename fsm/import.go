@@ -97,7 +97,7 @@ func putSCIMID(tx *applying, o *state.Organization, p *command.PutSCIMID) (comma
 		return command.Result{}, refusal
 	}
 	if _, there := o.Number(p.ID); !there {
-		return command.Result{}, missing("user or group", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user or group %q", p.ID)
 	}
 	_, group := o.Group(p.ID)
 	if holder, taken := o.BySCIMID(group, p.SCIMID); taken && holder != p.ID || o.Taken(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
@@ -122,10 +122,10 @@ func putSCIMPath(tx *applying, o *state.Organization, p *command.PutSCIMPath) (c
 func putLink(tx *applying, o *state.Organization, p *command.PutLink) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, missing("connection", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
 	}
 	if user, ok := o.User(p.User); !ok || user.Source == directory.SourceRoot {
-		return command.Result{}, missing("user", p.User)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.User)
 	}
 	linked, refusal := tie(tx, o, &directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified})
 	if !linked {

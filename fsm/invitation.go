@@ -127,7 +127,7 @@ func (tx *applying) invitedTo(o *state.Organization, p *command.Invitation) ([]*
 func sendInvitation(tx *applying, o *state.Organization, p *command.SendInvitation) (command.Result, *directory.Error) {
 	user, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, missing("user", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
 	present, open := o.Invitation(p.ID)
 	switch {

@@ -17,7 +17,7 @@ func createKey(tx *applying, p *command.CreateKey) (command.Result, *directory.E
 		return command.Result{}, refusal
 	}
 	if _, ok := tx.state.Organization(key.Organization); !ok && key.Organization != "" {
-		return command.Result{}, missing("organization", key.Organization)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", key.Organization)
 	}
 	// A request that was under way when its key was revoked must not leave a successor behind.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
@@ -54,7 +54,7 @@ func openKey(tx *applying, p *command.OpenKey) (command.Result, *directory.Error
 	key, ok := tx.state.Key(tx.organizationID, p.ID)
 	switch {
 	case !ok || key.Expired(tx.now) || key.Kind == directory.KeyOfProgram:
-		return command.Result{}, missing("key", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no key %q", p.ID)
 	case key.Opened == 0:
 	case key.Kind == directory.KeyOfBrowser:
 		return command.Result{}, directory.Errorf(directory.KindReplayed, "", "the link was used before")
@@ -74,7 +74,7 @@ func openKey(tx *applying, p *command.OpenKey) (command.Result, *directory.Error
 func deleteKey(tx *applying, p *command.DeleteKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, p.ID)
 	if !ok {
-		return command.Result{}, missing("key", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no key %q", p.ID)
 	}
 	state.Keys.Delete(tx.state, key)
 	tx.tell("key.deleted", string(p.ID), key.Name, between(tx, key, nil, keyValues)...)

@@ -26,7 +26,7 @@ func keepDeleted(tx *applying, o *state.Organization, user *directory.User, grou
 func restoreUser(tx *applying, o *state.Organization, p *command.RestoreUser) (command.Result, *directory.Error) {
 	deleted, ok := o.DeletedUser(p.ID)
 	if !ok {
-		return command.Result{}, missing("deleted user", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no deleted user %q", p.ID)
 	}
 	if holder, taken := o.UserByName(deleted.User.UserNameKey); taken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "userName",
@@ -54,7 +54,7 @@ func restoreUser(tx *applying, o *state.Organization, p *command.RestoreUser) (c
 func eraseUser(tx *applying, o *state.Organization, p *command.EraseUser) (command.Result, *directory.Error) {
 	deleted, ok := o.DeletedUser(p.ID)
 	if !ok {
-		return command.Result{}, missing("deleted user", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no deleted user %q", p.ID)
 	}
 	tx.state.EraseDeleted(o, deleted)
 	tx.subject = userSubject(deleted.User, "")

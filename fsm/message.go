@@ -34,7 +34,7 @@ func ackMessages(tx *applying, p *command.AckMessages) (command.Result, *directo
 func remindSecret(tx *applying, o *state.Organization, p *command.RemindSecret) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
-		return command.Result{}, missing("connection", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
 	if p.Stage <= connection.Reminded || p.Stage > connection.RemindersDue(tx.now) { // sent before, or of the secret before

@@ -48,7 +48,7 @@ func confirmPhone(tx *applying, o *state.Organization, p *command.ConfirmPhone) 
 func phoneOf(o *state.Organization, id directory.ResourceID, number string) (*directory.User, *directory.Error) {
 	user, ok := o.User(id)
 	if !ok {
-		return nil, missing("user", id)
+		return nil, directory.Errorf(directory.KindNotFound, "", "there is no user %q", id)
 	}
 	if number != "" && !directory.IsPhone(number) {
 		return nil, directory.Errorf(directory.KindInvalid, "number", "the number is not in the form of E.164")

@@ -4,8 +4,8 @@ import "domicile/fsm/directory"
 
 // putRule checks a command that creates a record, or replaces the version of it that the command expects.
 type putRule struct {
-	noun    string
 	most    int    // records
+	missing string // the refusal, with the id
 	exists  string // the refusal, with the id
 	tooMany string // the refusal, with most
 }
@@ -18,7 +18,7 @@ func (r putRule) check(id string, expected uint64, had bool, present uint64, cou
 	case had:
 		return stale(expected, present)
 	case expected != 0:
-		return missing(r.noun, id)
+		return directory.Errorf(directory.KindNotFound, "", r.missing, id)
 	case count >= r.most:
 		return directory.Errorf(directory.KindTooLarge, "", r.tooMany, r.most)
 	}

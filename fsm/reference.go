@@ -44,7 +44,7 @@ func referencesFit(o *state.Organization, p *command.PutReferences) *directory.E
 		id, value := directory.Reference{Kind: r.Kind, ID: r.ID}, directory.Reference{Kind: r.Kind, Value: r.Value}
 		switch present := o.ReferenceID(r.Kind, r.ID); {
 		case !o.Has(r.Kind, r.ID):
-			return missing(r.Kind.String(), r.ID)
+			return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", r.Kind, r.ID)
 		case named[id]:
 			return directory.Errorf(directory.KindInvalid, "id", "%s %s is listed twice", r.Kind, r.ID)
 		case named[value] && r.Value != "":

@@ -10,7 +10,8 @@ import (
 )
 
 var roleRule = putRule{
-	noun: "role", most: directory.MaxRoles, exists: "role %q exists", tooMany: "a region has at most %d roles; delete one first",
+	most: directory.MaxRoles, missing: "there is no role %q", exists: "role %q exists",
+	tooMany: "a region has at most %d roles; delete one first",
 }
 
 func putRole(tx *applying, p *command.PutRole) (command.Result, *directory.Error) {
@@ -32,7 +33,7 @@ func putRole(tx *applying, p *command.PutRole) (command.Result, *directory.Error
 func deleteRole(tx *applying, p *command.DeleteRole) (command.Result, *directory.Error) {
 	role, ok := tx.state.Role(p.ID)
 	if !ok {
-		return command.Result{}, missing("role", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no role %q", p.ID)
 	}
 	for o := range tx.state.Organizations() {
 		if slices.Contains(usedRoles(o), p.ID) {

@@ -56,7 +56,7 @@ func schemaFits(p *command.PutSchema) *directory.Error {
 // roomForSchema checks what a new schema needs.
 func roomForSchema(o *state.Organization, p *command.PutSchema) *directory.Error {
 	if p.ExpectVersion != 0 {
-		return missing("schema", p.URN)
+		return directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
 	}
 	if o.SchemaCount() >= directory.MaxSchemas {
 		return directory.Errorf(directory.KindTooLarge, "",
@@ -73,7 +73,7 @@ func roomForSchema(o *state.Organization, p *command.PutSchema) *directory.Error
 func deleteSchema(tx *applying, o *state.Organization, p *command.DeleteSchema) (command.Result, *directory.Error) {
 	schema, ok := o.Schema(p.URN)
 	if !ok {
-		return command.Result{}, missing("schema", p.URN)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
 	}
 	if holder, held := holderOf(o, schema); held {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",

@@ -29,7 +29,7 @@ func createSCIMClient(tx *applying, o *state.Organization, p *command.CreateSCIM
 func deleteSCIMClient(tx *applying, o *state.Organization, p *command.DeleteSCIMClient) (command.Result, *directory.Error) {
 	client, ok := o.SCIMClient(p.ID)
 	if !ok {
-		return command.Result{}, missing("OAuth client", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", p.ID)
 	}
 	tx.state.DeleteSCIMClient(o, client)
 	tx.tell("client.deleted", string(p.ID), "")

@@ -238,7 +238,7 @@ func joinSession(tx *applying, o *state.Organization, p *command.JoinSession) (c
 	}
 	application, ok := tx.state.Application(p.Application)
 	if !ok {
-		return command.Result{}, missing("application", p.Application)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no application %q", p.Application)
 	}
 	tx.state.UseTransaction(p.Code, p.CodeExpiry)
 	if !slices.Contains(session.Applications, p.Application) {

@@ -26,18 +26,14 @@ func stageMembers(tx *applying, o *state.Organization, p *command.StageMembers) 
 	next.Parts = append(next.Parts, part)
 	switch {
 	case changes >= directory.MaxStagedChanges:
-		return command.Result{}, tooMuchStaged("at most %d large changes may wait at a time", directory.MaxStagedChanges)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "at most %d large changes may wait at a time", directory.MaxStagedChanges)
 	case numbers+len(part.Add)+len(part.Remove) > directory.MaxStagedNumbers:
-		return command.Result{}, tooMuchStaged("at most %d members may wait in large changes", directory.MaxStagedNumbers)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "at most %d members may wait in large changes", directory.MaxStagedNumbers)
 	case len(next.Parts) > directory.MaxStagedParts:
-		return command.Result{}, tooMuchStaged("a large change has at most %d parts", directory.MaxStagedParts)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "a large change has at most %d parts", directory.MaxStagedParts)
 	}
 	state.StagedChanges.Put(o, next)
 	return tx.changed(tx.now), nil
-}
-
-func tooMuchStaged(format string, bound int) *directory.Error {
-	return directory.Errorf(directory.KindTooLarge, "members", format, bound)
 }
 
 // use drops a staged change that took effect; nil is none.

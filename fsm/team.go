@@ -9,7 +9,8 @@ import (
 )
 
 var teamRule = putRule{
-	noun: "team", most: directory.MaxTeams, exists: "team %s exists", tooMany: "an organization has at most %d teams; delete one first",
+	most: directory.MaxTeams, missing: "there is no team %q", exists: "team %s exists",
+	tooMany: "an organization has at most %d teams; delete one first",
 }
 
 func putTeam(tx *applying, o *state.Organization, p *command.PutTeam) (command.Result, *directory.Error) {
@@ -23,7 +24,7 @@ func putTeam(tx *applying, o *state.Organization, p *command.PutTeam) (command.R
 	}
 	old, had := o.KeptTeam(p.ID)
 	if !had && p.ID == "" {
-		return command.Result{}, missing("team", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no team %q", p.ID)
 	}
 	was := cmp.Or(old, next)
 	if refusal := teamRule.check(string(p.ID), p.ExpectVersion, had, was.Version, o.KeptTeamCount()); refusal != nil {
@@ -62,7 +63,7 @@ func deleteTeam(tx *applying, o *state.Organization, p *command.DeleteTeam) (com
 	}
 	team, ok := o.KeptTeam(p.ID)
 	if !ok {
-		return command.Result{}, missing("team", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no team %q", p.ID)
 	}
 	if o.Rules().Settings().LeadTo(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "groups lead to this team in manual mode: change that first")

@@ -63,7 +63,7 @@ func tokenFits(tx *applying, o *state.Organization, t *command.NewToken, before 
 	}
 	if t.Kind != directory.TokenBearer {
 		if _, known := o.SCIMClient(t.Client); !known || t.Client == "" {
-			return missing("OAuth client", t.Client)
+			return directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", t.Client)
 		}
 		return nil
 	}
@@ -109,7 +109,7 @@ func addToken(tx *applying, o *state.Organization, t *command.NewToken) {
 func revokeToken(tx *applying, o *state.Organization, p *command.RevokeToken) (command.Result, *directory.Error) {
 	token, ok := o.Token(p.ID)
 	if !ok {
-		return command.Result{}, missing("token", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no token %q", p.ID)
 	}
 	state.Tokens.Delete(o, token)
 	tx.tell("token.revoked", string(p.ID), "")

@@ -83,7 +83,7 @@ func (tx *applying) tellCreated(user *directory.User, replaced []*directory.User
 func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (command.Result, *directory.Error) {
 	old, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, missing("user", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -127,7 +127,7 @@ func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (c
 func moveUser(tx *applying, o *state.Organization, p *command.MoveUser) (command.Result, *directory.Error) {
 	old, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, missing("user", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -186,7 +186,7 @@ func (tx *applying) mayMove(o *state.Organization, user *directory.User, f *comm
 func deleteUser(tx *applying, o *state.Organization, p *command.DeleteUser) (command.Result, *directory.Error) {
 	user, ok := o.User(p.ID)
 	if !ok {
-		return command.Result{}, missing("user", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
 	if refusal := stale(p.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal

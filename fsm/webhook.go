@@ -21,12 +21,12 @@ func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {
-		return command.Result{}, missing("organization", next.Organization)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", next.Organization)
 	}
 	old, had := tx.state.Webhook(next.Organization, p.ID)
 	switch {
 	case !had && p.ExpectVersion != 0:
-		return command.Result{}, missing("webhook", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no webhook %q", p.ID)
 	case had && old.Version != p.ExpectVersion:
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", old.Version, p.ExpectVersion)
 	case had:
@@ -54,7 +54,7 @@ func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory
 func deleteWebhook(tx *applying, p *command.DeleteWebhook) (command.Result, *directory.Error) {
 	webhook, ok := tx.state.Webhook(tx.organizationID, p.ID)
 	if !ok {
-		return command.Result{}, missing("webhook", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no webhook %q", p.ID)
 	}
 	state.Webhooks.Delete(tx.state, webhook)
 	tx.tell("webhook.deleted", string(p.ID), webhook.Name, between(tx, webhook, nil, webhookValues)...)

@@ -83,7 +83,7 @@ func (a *server) changeAccount(c *gin.Context) error {
 	refused, isRefused := errors.AsType[*directory.Error](err)
 	switch {
 	case isRefused && slices.Contains(mendable, refused.Kind):
-		return a.showAccount(c, who, refusalOf(err).status, ui.Sentence(a.language(c).Told(refused.Detail)), said("do") == "confirm")
+		return a.showAccount(c, who, refusalOf(err).status, ui.Sentence(a.language(c).Translate(refused.Message())), said("do") == "confirm")
 	case err != nil:
 		return err
 	case said("do") == "code":

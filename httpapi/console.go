@@ -284,7 +284,7 @@ func (a *server) tellNext(c *gin.Context, v *pages.Visit, page *pages.Page, done
 		language := a.language(c)
 		for i, value := range done.About {
 			if said, ok := value.(pages.Saying); ok {
-				done.About[i] = language.Told(string(said))
+				done.About[i] = language.TranslateText(string(said))
 			}
 		}
 		text := language.Text(done.Text, done.About...)

@@ -53,12 +53,9 @@ func (a *server) showRefused(c *gin.Context, all []pages.Page, page *pages.Page,
 		there = v.URL(there)
 	}
 	r := refusalOf(err)
-	told := func(field, detail string) ui.Fault {
-		return ui.Fault{Field: field, Text: ui.Sentence(v.Language.Told(detail))}
-	}
-	faults := []ui.Fault{told(r.field, r.detail)}
+	faults := []ui.Fault{{Field: r.field, Text: r.translate(v.Language)}}
 	for _, other := range r.also {
-		faults = append(faults, told(other.Field, other.Detail))
+		faults = append(faults, ui.Fault{Field: other.Field, Text: ui.Sentence(v.Language.Translate(other.Message()))})
 	}
 	return a.show(c, r.status, a.pageOf(c, all, page, v, ui.Console{
 		File: page.File, Faults: faults, There: there, Typed: v.Form, Data: data,

@@ -9,6 +9,8 @@ import (
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/internal/message"
+	"domicile/internal/ui"
 	"domicile/scim"
 )
 
@@ -19,7 +21,8 @@ type refusal struct {
 	title      string
 	field      string
 	detail     string
-	also       []api.Fault // what else is wrong with the same request
+	message    message.Message    // detail, for translation; zero if detail is a finished text
+	also       []*directory.Error // what else is wrong with the same request
 	retryAfter time.Duration
 	scimType   string // of a SCIM error
 	challenge  string // of WWW-Authenticate, where the service has its own
@@ -32,6 +35,22 @@ func (r *refusal) Error() string { return r.title + ": " + r.detail }
 
 // Unwrap returns the cause.
 func (r *refusal) Unwrap() error { return r.cause }
+
+// translate returns the detail as a sentence in the reader's language.
+func (r *refusal) translate(l *ui.Language) string {
+	if r.message.String() != r.detail { // The detail has no format, or was replaced.
+		return ui.Sentence(l.TranslateText(r.detail))
+	}
+	return ui.Sentence(l.Translate(r.message))
+}
+
+// otherFaults returns what else is wrong with the request, as the API reports it.
+func (r *refusal) otherFaults() (faults []api.Fault) {
+	for _, other := range r.also {
+		faults = append(faults, api.Fault{Field: other.Field, Detail: other.Detail})
+	}
+	return faults
+}
 
 // verdict is what a kind of error is in HTTP.
 type verdict struct {
@@ -92,11 +111,8 @@ func refusalOfKind(e *directory.Error) *refusal {
 		v = verdict{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
 	}
 	r := &refusal{
-		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail,
+		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail, message: e.Message(), also: e.Also,
 		retryAfter: e.RetryAfter, cause: e.Err,
-	}
-	for _, other := range e.Also {
-		r.also = append(r.also, api.Fault{Field: other.Field, Detail: other.Detail})
 	}
 	if e.Kind == directory.KindInternal {
 		r.field, r.detail, r.cause = "", "something failed on our side; the request id finds it in our logs", e

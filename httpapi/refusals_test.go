@@ -56,11 +56,11 @@ func TestWords_areTranslated(t *testing.T) {
 func TestRefusals_areTranslated(t *testing.T) {
 	all := []*refusal{statusRefusal(http.StatusNotFound), statusRefusal(http.StatusMethodNotAllowed)}
 	for kind := range verdicts {
-		all = append(all, refusalOf(directory.Errorf(kind, "", "there is no team \"x\"")))
+		all = append(all, refusalOf(directory.Errorf(kind, "", "there is no team %q", "x")))
 	}
 	for _, r := range all {
 		uitest.InEveryLanguage(t, token.Position{Filename: "problem.go"}, r.title)
-		if german := ui.New().LanguageFor("de", ""); german.Told(r.detail) == r.detail {
+		if german := ui.New().LanguageFor("de", ""); r.translate(german) == ui.Sentence(r.detail) {
 			t.Errorf("translations/de/api.json has no %q", r.detail)
 		}
 	}

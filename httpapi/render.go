@@ -82,7 +82,7 @@ func challenge(r *http.Request) string {
 
 func sayProblem(_ *server, c *gin.Context, r *refusal, requestID string) {
 	p := api.Problem{
-		Type: "about:blank", Title: r.title, Status: r.status, Detail: r.detail, Field: r.field, Also: r.also, RequestID: requestID, Preview: r.preview,
+		Type: "about:blank", Title: r.title, Status: r.status, Detail: r.detail, Field: r.field, Also: r.otherFaults(), RequestID: requestID, Preview: r.preview,
 	}
 	if r.kind != 0 {
 		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(r.kind.String(), " ", "-")
@@ -115,7 +115,7 @@ func sayPage(a *server, c *gin.Context, r *refusal, requestID string) {
 	}
 	err := a.pages.Render(&page, a.language(c), a.branded(c, ui.Message{
 		Frame: a.frame(r.title),
-		Tone:  tone, Heading: r.title, Text: ui.Sentence(a.language(c).Told(r.detail)), Reference: requestID, Action: action, Link: link, Typed: typed,
+		Tone:  tone, Heading: r.title, Text: r.translate(a.language(c)), Reference: requestID, Action: action, Link: link, Typed: typed,
 	}))
 	if err != nil {
 		page.WriteString(template.HTMLEscapeString(r.title)) // the plainest page works when nothing else does

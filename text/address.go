@@ -1,13 +1,13 @@
 package text
 
 import (
-	"fmt"
 	"strings"
 
 	"golang.org/x/net/idna"
 	"golang.org/x/text/width"
 
 	"domicile/fsm/directory"
+	"domicile/internal/message"
 )
 
 // maxHost is how long a domain may be as it was typed, in bytes: its ASCII form has 253 at most.
@@ -31,9 +31,9 @@ func Domain(text string) (string, error) {
 	case ok && directory.ValidateDomain(host) == nil:
 		return host, nil
 	case strings.Contains(name, "*"):
-		return "", fmt.Errorf("%q is not a domain name: * stands for nothing, name each domain", short(typed))
+		return "", message.Errorf("%q is not a domain name: * stands for nothing, name each domain", short(typed))
 	}
-	return "", fmt.Errorf("%q is not a domain name: write it like acme.example", short(typed))
+	return "", message.Errorf("%q is not a domain name: write it like acme.example", short(typed))
 }
 
 // ascii returns the ASCII form of an internationalized domain (IDNA), such as bücher.example. Full-width letters become plain ones; other
@@ -78,7 +78,7 @@ func Email(text string) (string, error) {
 			return address, nil
 		}
 	}
-	return "", fmt.Errorf("%q is not an e-mail address: write it like kim@acme.example", short(typed))
+	return "", message.Errorf("%q is not an e-mail address: write it like kim@acme.example", short(typed))
 }
 
 // addresses splits a text into e-mail addresses. Each may have a name, which may contain commas.
@@ -121,7 +121,7 @@ func URL(text string) (string, error) {
 	}
 	host, _, _ := strings.Cut(address, "/")
 	if name, err := Domain(host); err != nil || host == "" || name != lower(host) {
-		return "", fmt.Errorf("%q is not a web address: write it like https://acme.example/events", short(address))
+		return "", message.Errorf("%q is not a web address: write it like https://acme.example/events", short(address))
 	}
 	return "https://" + address, nil
 }
@@ -135,11 +135,11 @@ func URI(text string) (string, error) {
 	before, _, _ := strings.Cut(address, "?")
 	switch {
 	case strings.ContainsFunc(address, IsBlank) || strings.Count(before, "://") > 1 && strings.ContainsAny(before, ",;|"):
-		return "", fmt.Errorf("%q has a space or several addresses in it: give each address by itself", short(address))
+		return "", message.Errorf("%q has a space or several addresses in it: give each address by itself", short(address))
 	case strings.ContainsRune(before, '*'):
-		return "", fmt.Errorf("%q: addresses are compared to the letter, * stands for nothing; give each address", short(address))
+		return "", message.Errorf("%q: addresses are compared to the letter, * stands for nothing; give each address", short(address))
 	case strings.ContainsAny(address, "\"<>`“”„«»"):
-		return "", fmt.Errorf("%q has quotes in it: give the address alone", short(address))
+		return "", message.Errorf("%q has quotes in it: give the address alone", short(address))
 	}
 	return address, nil
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"domicile/internal/message"
 )
 
 // colorNames are the basic ones of CSS.
@@ -40,7 +42,7 @@ func Color(text string) (string, error) {
 		}
 	}
 	if len(rgb) != 3 {
-		return "", fmt.Errorf("%q is not an opaque color: write it like #1f6153 or rgb(31, 97, 83)", short(typed))
+		return "", message.Errorf("%q is not an opaque color: write it like #1f6153 or rgb(31, 97, 83)", short(typed))
 	}
 	return fmt.Sprintf("#%x", rgb), nil
 }

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"domicile/fsm/directory"
+	"domicile/internal/message"
 )
 
 // Kind is a kind of text input.
@@ -52,7 +53,7 @@ func (k Kind) Read(text string) (string, error) {
 		case err == nil && len(all) == 1:
 			return all[0], nil
 		case err == nil:
-			return "", fmt.Errorf("%q has several in it: give one", short(text))
+			return "", message.Errorf("%q has several in it: give one", short(text))
 		}
 	}
 	return k.read(text)

@@ -2,11 +2,11 @@ package text
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"unicode"
 
 	"domicile/fsm/directory"
+	"domicile/internal/message"
 )
 
 // Name reads a name. It trims spaces and quotes, and replaces look-alike spaces, such as the no-break spaces of web pages and word
@@ -27,7 +27,7 @@ func Name(text string) (string, error) {
 func Word(text string) (string, error) {
 	word := strings.TrimRight(bare(text), ",;")
 	if strings.ContainsFunc(word, IsBlank) {
-		return "", fmt.Errorf("%q must be one word, without spaces", short(word))
+		return "", message.Errorf("%q must be one word, without spaces", short(word))
 	}
 	return word, nil
 }
@@ -85,7 +85,7 @@ func Patterns(text string) ([]string, error) {
 	for _, part := range strings.FieldsFunc(bare(text), func(r rune) bool { return strings.ContainsRune(",;，；、\n\r", r) }) {
 		name, _ := Name(part)
 		if strings.HasPrefix(name, "^") || strings.HasSuffix(name, "$") || strings.Contains(name, ".*") || strings.HasPrefix(name, "%") || strings.HasSuffix(name, "%") {
-			return nil, fmt.Errorf("%q is no filter: write the name of a group, with * for any text, such as %q", short(name), short(plain(name)))
+			return nil, message.Errorf("%q is no filter: write the name of a group, with * for any text, such as %q", short(name), short(plain(name)))
 		}
 		if name != "" {
 			all = append(all, name)

@@ -1,11 +1,12 @@
 package text
 
 import (
-	"fmt"
 	"math"
 	"regexp"
 	"strings"
 	"time"
+
+	"domicile/internal/message"
 )
 
 // units are further names of duration units, each as a multiple of a unit that the standard library knows. A day has 24 hours and a week 7
@@ -34,7 +35,7 @@ func Duration(text string) (time.Duration, error) {
 	if d, err := time.ParseDuration(typed); err == nil {
 		return d, nil
 	}
-	bad := fmt.Errorf("%q is no duration; write it like 90m, 12h, 365d or 2w", short(typed))
+	bad := message.Errorf("%q is no duration; write it like 90m, 12h, 365d or 2w", short(typed))
 	if typed == "" || len(typed) > maxDuration {
 		return 0, bad
 	}
@@ -74,7 +75,7 @@ func Day(text string) (time.Time, error) {
 			return day, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is no day; write it like 2030-01-31", short(typed))
+	return time.Time{}, message.Errorf("%q is no day; write it like 2030-01-31", short(typed))
 }
 
 // Moment reads a time; one without a zone is in UTC. A day means its end: "until 31 January" includes that day.
@@ -111,5 +112,5 @@ func momentOf(text string, later int) (time.Time, error) {
 	if day, err := Day(typed); err == nil {
 		return day.AddDate(0, 0, later), nil
 	}
-	return time.Time{}, fmt.Errorf("%q is no time; write it like 2030-01-31 or 2030-01-31T12:00:00Z", short(typed))
+	return time.Time{}, message.Errorf("%q is no time; write it like 2030-01-31 or 2030-01-31T12:00:00Z", short(typed))
 }

@@ -3,7 +3,6 @@ package access
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"domicile/admin/ledger"
@@ -12,6 +11,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/internal/message"
 )
 
 // PreviewSettings tells what other rules would change, and changes nothing. Errors: KindInvalid with the field, KindForbidden for more than
@@ -68,7 +68,7 @@ const maxShownTeams = 1000
 
 func showDifference(o *state.Organization, next *directory.Rules, d Difference, now directory.Time) api.AccessPreview {
 	shown := api.AccessPreview{
-		Digest: d.Digest, People: d.People, Gain: d.Gain, Lose: d.Lose, Warnings: warnings(o, next, &d, now),
+		Digest: d.Digest, People: d.People, Gain: d.Gain, Lose: d.Lose, WarningMessages: warnings(o, next, &d, now),
 		Teams: collections.Map(d.Teams[:min(len(d.Teams), maxShownTeams)], func(t TeamDifference) api.TeamChange {
 			change := api.TeamChange{ID: string(t.ID), Name: t.Name, Gain: t.Gain, Lose: t.Lose}
 			switch {
@@ -82,6 +82,9 @@ func showDifference(o *state.Organization, next *directory.Rules, d Difference, 
 		Roles: collections.Map(d.Roles, func(r RoleDifference) api.RoleChange {
 			return api.RoleChange{Role: string(r.Role), Gain: r.Gain, Lose: r.Lose}
 		}),
+	}
+	for _, warning := range shown.WarningMessages {
+		shown.Warnings = append(shown.Warnings, warning.String())
 	}
 	telling := tell(o)
 	for i := range d.Page {
@@ -118,10 +121,10 @@ func collisions(o *state.Organization, converted []directory.ResourceID) []api.C
 }
 
 // warnings tells what a person should know before putting rules in force.
-func warnings(o *state.Organization, next *directory.Rules, d *Difference, now directory.Time) []string {
+func warnings(o *state.Organization, next *directory.Rules, d *Difference, now directory.Time) []message.Message {
 	const many = 10 // percent
-	var all []string
-	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
+	var all []message.Message
+	warn := func(format string, args ...any) { all = append(all, message.New(format, args...)) }
 	if d.Lose*100 > d.People*many {
 		warn("%d of %d people lose something", d.Lose, d.People)
 	}
@@ -159,15 +162,16 @@ func warnings(o *state.Organization, next *directory.Rules, d *Difference, now d
 	const named = 5 // groups with the same fault; of 500 nobody reads the names
 	for _, fault := range []struct {
 		groups []string
-		says   string
+		format string
 	}{
-		{gone, "is gone: it leads nobody anywhere until the identity provider makes it again"}, {empty, "is empty"},
-		{back, "is gone, and another group has its name now: let that take its place"},
-		{nested, "holds other groups, whose members do not count"},
+		{gone, "group %q is gone: it leads nobody anywhere until the identity provider makes it again"},
+		{empty, "group %q is empty"},
+		{back, "group %q is gone, and another group has its name now: let that take its place"},
+		{nested, "group %q holds other groups, whose members do not count"},
 	} {
 		slices.Sort(fault.groups)
 		for _, group := range fault.groups[:min(len(fault.groups), named)] {
-			warn("group %q %s", group, fault.says)
+			warn(fault.format, group)
 		}
 		if more := len(fault.groups) - named; more > 0 {
 			warn("the same is true of %d other groups", more)

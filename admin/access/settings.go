@@ -133,12 +133,12 @@ func (n *naming) fail(field, format string, args ...any) {
 }
 
 // unclear refuses a name that nothing has, or more than one.
-func (n *naming) unclear(field, what, name string, found int) {
+func (n *naming) unclear(field, name string, found int, missing, ambiguous string) {
 	const most = 128 // bytes that are repeated
 	if found == 0 {
-		n.fail(field, "there is no %s %q", what, directory.Cut(name, most))
+		n.fail(field, missing, directory.Cut(name, most))
 	} else {
-		n.fail(field, "more than one %s is called %q: say which by its id", what, directory.Cut(name, most))
+		n.fail(field, ambiguous, directory.Cut(name, most))
 	}
 }
 
@@ -146,7 +146,9 @@ func (n *naming) roles(field string, list []api.GroupRole) []directory.GroupRole
 	mappings := make([]directory.GroupRole, len(list))
 	for i, m := range list {
 		mappings[i] = directory.GroupRole{Group: n.group(field, m.Group, m.Name), Role: directory.RoleID(m.Role)}
-		if !n.view.HasRole(mappings[i].Role) {
+		if m.Role == "" {
+			n.fail(field, "choose a role first")
+		} else if !n.view.HasRole(mappings[i].Role) {
 			n.fail(field, "there is no role %q", m.Role)
 		}
 	}
@@ -203,7 +205,7 @@ func (n *naming) groupCalled(field, name string) directory.ResourceID {
 	if len(found) == 1 {
 		return found[0].Origin()
 	}
-	n.unclear(field, "group", name, len(found))
+	n.unclear(field, name, len(found), "there is no group %q", "more than one group is called %q: say which by its id")
 	return ""
 }
 
@@ -228,7 +230,8 @@ func (n *naming) teamCalled(field, name string) directory.TeamID {
 	if len(found) == 1 {
 		return found[0].ID
 	}
-	n.unclear(field, "team that was made by hand", name, len(found))
+	n.unclear(field, name, len(found), "there is no team that was made by hand %q",
+		"more than one team that was made by hand is called %q: say which by its id")
 	return ""
 }
 

@@ -288,7 +288,7 @@ func (s *Service) writeConnection(ctx context.Context, at api.At, c *directory.C
 func (s *Service) rotateSecret(ctx context.Context, at api.At, in api.NewSecret) (api.Connection, error) {
 	secret := trimSecret(seal.NewSecret(string(in.Secret)))
 	if secret.IsZero() {
-		return api.Connection{}, directory.Errorf(directory.KindInvalid, "client_secret", "client_secret must not be empty")
+		return api.Connection{}, directory.Errorf(directory.KindInvalid, "client_secret", "%s must not be empty", "client_secret")
 	}
 	if err := validateSecret(secret, in.Expires, "expires_at", s.deps.Now()); err != nil {
 		return api.Connection{}, err
@@ -469,7 +469,7 @@ func (r *registration) complete(now time.Time) error {
 		faults = append(faults, directory.CheckAuthority(r.Issuer))
 	}
 	if len(r.Issuer) > maxIssuer {
-		faults = append(faults, directory.Errorf(directory.KindInvalid, "issuer", "issuer must have at most %d characters", maxIssuer))
+		faults = append(faults, directory.Errorf(directory.KindInvalid, "issuer", "%s must have at most %d characters", "issuer", maxIssuer))
 	}
 	if !r.AuthMethod.NeedsSecret() && !r.ClientSecret.IsZero() {
 		faults = append(faults, directory.Errorf(directory.KindInvalid, "client_secret", "%s has no client secret", r.AuthMethod))
@@ -496,7 +496,7 @@ func trimSecret(secret seal.Secret) seal.Secret {
 // validateSecret checks a client secret, if there is one, and its end, if it has one.
 func validateSecret(secret seal.Secret, expires *time.Time, expiresField string, now time.Time) error {
 	if len(secret.Reveal()) > maxSecret {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "client_secret must have at most %d characters", maxSecret)
+		return directory.Errorf(directory.KindInvalid, "client_secret", "%s must have at most %d characters", "client_secret", maxSecret)
 	}
 	if err := directory.ValidateText("client_secret", secret.Reveal()); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/egress"
 	"domicile/internal/idp"
+	"domicile/internal/message"
 )
 
 const (
@@ -44,7 +45,7 @@ func AuthorityOf(text string) string {
 func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
 	var d metadata
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &d); err != nil {
-		refusal := directory.Errorf(directory.KindInvalid, "issuer", "the issuer's discovery document could not be read: %v", err)
+		refusal := directory.Errorf(directory.KindInvalid, "issuer", "the issuer's discovery document could not be read: %s", err)
 		refusal.Err = fmt.Errorf("discover: %w", err)
 		return nil, refusal
 	}
@@ -80,7 +81,7 @@ func (s *Service) reaches(ctx context.Context, d *metadata) error {
 		}
 		err := s.deps.Egress.Permits(ctx, e.url)
 		if errors.Is(err, egress.ErrRefusedAddress) || errors.Is(err, egress.ErrRefusedURL) {
-			refusal := directory.Errorf(directory.KindInvalid, "issuer", "the %s of the discovery document cannot be used: %v", e.name, err)
+			refusal := directory.Errorf(directory.KindInvalid, "issuer", "the %s of the discovery document cannot be used: %s", e.name, err)
 			refusal.Err = err
 			return refusal
 		}
@@ -145,25 +146,26 @@ func (d *metadata) warnings(authority string, chosen *directory.ConnectionSettin
 		api.Warning
 	}{
 		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(d.Issuer, "/"), api.Warning{Code: "issuer_adopted",
-			Detail: "The provider calls itself " + directory.Cut(d.Issuer, maxIssuer) + "; that is what is stored."}},
+			Message: message.New("The provider calls itself %s; that is what is stored.", directory.Cut(d.Issuer, maxIssuer))}},
 		{chosen.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
-			Detail: "The shared redirect address is chosen, but the provider does not say who it is in its answers (RFC 9207). " +
-				"Register the connection's own redirect address instead, unless the reviewer trusts the provider."}},
+			Message: message.New("The shared redirect address is chosen, but the provider does not say who it is in its answers (RFC 9207). " +
+				"Register the connection's own redirect address instead, unless the reviewer trusts the provider.")}},
 		{!slices.Contains(d.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
-			Detail: "The provider does not say that it supports PKCE with S256. It is sent anyway; older providers ignore it."}},
+			Message: message.New("The provider does not say that it supports PKCE with S256. It is sent anyway; older providers ignore it.")}},
 		{!slices.ContainsFunc(d.SigningAlgorithms, known), api.Warning{Code: "no_known_algorithm",
-			Detail: "The provider names no algorithm for ID tokens that is accepted here: " + strings.Join(signingAlgorithms, ", ") + "."}},
+			Message: message.New("The provider names no algorithm for ID tokens that is accepted here: %s.", strings.Join(signingAlgorithms, ", "))}},
 		{!slices.Contains(methods, string(chosen.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
-			Detail: "The provider does not offer " + string(chosen.AuthMethod) + ", but " + strings.Join(methods, ", ") + "."}},
+			Message: message.New("The provider does not offer %s, but %s.", chosen.AuthMethod, strings.Join(methods, ", "))}},
 		{chosen.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"), api.Warning{Code: "form_post_not_offered",
-			Detail: "The provider does not say that it supports the response mode form_post."}},
+			Message: message.New("The provider does not say that it supports the response mode form_post.")}},
 		{chosen.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
-			Detail: "The provider does not take the prompt login. It is sent select_account instead, which asks for the account and not for " +
-				"the password."}},
+			Message: message.New("The provider does not take the prompt login. It is sent select_account instead, which asks for the account and not for " +
+				"the password.")}},
 		{directory.IsEntraV1(d.Issuer), api.Warning{Code: "entra_v1",
-			Detail: "This is version 1.0 of Microsoft Entra ID. Its version 2.0 is at the same tenant's address with /v2.0 at the end."}},
+			Message: message.New("This is version 1.0 of Microsoft Entra ID. Its version 2.0 is at the same tenant's address with /v2.0 at the end.")}},
 	} {
 		if w.holds {
+			w.Detail = w.Message.String()
 			warnings = append(warnings, w.Warning)
 		}
 	}

@@ -128,7 +128,7 @@ var advices = [...]advice{
 const ourFault = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
 
 func adviceFor(row *directory.SyncRow) string {
-	if strings.Contains(row.Detail, directory.RootAddressReserved) {
+	if row.RefusedRootAddress() {
 		return "Give the root account a shared address, then send the person again."
 	}
 	for _, a := range advices {

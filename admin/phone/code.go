@@ -49,7 +49,7 @@ func (c *challenge) hashOf(code string) directory.Hash {
 // SendCode sends a code to the person's number that is not confirmed yet, and returns the challenge that Confirm needs, sealed.
 func (s *Service) SendCode(ctx context.Context, at api.At) (sealed string, sent api.PhoneCode, err error) {
 	if s.Sender == nil {
-		return "", sent, noSender("")
+		return "", sent, directory.Errorf(directory.KindConflict, "", "this region cannot send codes to telephones: its operator has set up no way to")
 	}
 	n, err := s.find(ctx, at)
 	if err != nil {
@@ -148,8 +148,10 @@ func (s *Service) Confirm(ctx context.Context, at api.At, sealed string, typed a
 }
 
 // tooOften is the error for an exceeded limit: KindTooLarge, with the time after which to retry.
-func tooOften(again time.Duration, detail string) error {
-	return &directory.Error{Kind: directory.KindTooLarge, Detail: detail, RetryAfter: again}
+func tooOften(again time.Duration, format string, args ...any) error {
+	e := directory.Errorf(directory.KindTooLarge, "", format, args...)
+	e.RetryAfter = again
+	return e
 }
 
 // count counts one attempt in the ledger. The error is KindTooLarge if it exceeds the limit.

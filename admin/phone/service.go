@@ -115,7 +115,8 @@ func (s *Service) Choose(ctx context.Context, at api.At, choice api.PhoneChoice)
 		return api.OwnPhone{}, err
 	}
 	if n.MayChange && n.MustConfirm && s.Sender == nil {
-		return api.OwnPhone{}, noSender("your organization wants a new telephone number confirmed, and ")
+		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "",
+			"your organization wants a new telephone number confirmed, and this region cannot send codes to telephones: its operator has set up no way to")
 	}
 	return s.put(ctx, at, number)
 }
@@ -131,8 +132,4 @@ func (s *Service) put(ctx context.Context, at api.At, number string) (api.OwnPho
 		return api.OwnPhone{}, err
 	}
 	return s.Get(ctx, at)
-}
-
-func noSender(why string) error {
-	return directory.Errorf(directory.KindConflict, "", "%sthis region cannot send codes to telephones: its operator has set up no way to", why)
 }

@@ -138,11 +138,11 @@ func TestEntry_golden(t *testing.T) {
 }
 
 func TestResult_golden(t *testing.T) {
+	stale := directory.Errorf(directory.KindStale, "version", "the resource is at version %d, not %d", 2, 1)
+	stale.RetryAfter = time.Second
 	results := map[string]command.Result{
-		"result": {Seq: 300, Version: 299, Changed: true, Created: start, Modified: start + 1},
-		"result_error": {Seq: 301, Error: &directory.Error{
-			Kind: directory.KindStale, Field: "version", Detail: "the resource is at version 2, not 1", RetryAfter: time.Second,
-		}},
+		"result":       {Seq: 300, Version: 299, Changed: true, Created: start, Modified: start + 1},
+		"result_error": {Seq: 301, Error: stale},
 	}
 	for name, result := range results {
 		var w wire.Writer

@@ -41,7 +41,7 @@ func (r *Result) Encode(w *wire.Writer) {
 	}
 	w.Uint(uint64(r.Error.Kind))
 	w.Text(r.Error.Field)
-	w.Text(r.Error.Detail)
+	w.Text(r.Error.StoredDetail())
 	w.Int(int64(r.Error.RetryAfter))
 }
 
@@ -52,9 +52,9 @@ func DecodeResult(r *wire.Reader) Result {
 		Created: directory.Time(r.Int()), Modified: directory.Time(r.Int()),
 	}
 	if kind := r.Uint(); kind != 0 {
-		res.Error = &directory.Error{
-			Kind: directory.Kind(min(kind, math.MaxUint8)), Field: r.Text(), Detail: r.Text(), RetryAfter: time.Duration(r.Int()),
-		}
+		field, stored := r.Text(), r.Text()
+		res.Error = directory.StoredError(directory.Kind(min(kind, math.MaxUint8)), field, stored)
+		res.Error.RetryAfter = time.Duration(r.Int())
 	}
 	return res
 }

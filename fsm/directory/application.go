@@ -82,10 +82,10 @@ func (a *Application) Validate() error {
 // Fits is Validate as the ledger can repeat it: without reading web addresses, which toolchains do differently.
 func (a *Application) Fits() error {
 	if a.Name == "" || len(a.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	}
 	if len(a.Description) > MaxDescription {
-		return Errorf(KindInvalid, "description", "description must have at most %d characters", MaxDescription)
+		return Errorf(KindInvalid, "description", "%s must have at most %d characters", "description", MaxDescription)
 	}
 	if a.Algorithm != "" && a.Algorithm != AlgorithmRSA {
 		return Errorf(KindInvalid, "id_token_signed_response_alg", "the algorithm must be %s or %s", AlgorithmEC, AlgorithmRSA)

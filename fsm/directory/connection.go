@@ -167,10 +167,10 @@ func (c *Connection) fits() error {
 func (c *Connection) faults() []error {
 	var issuer, client error
 	if len(c.Issuer) > MaxIssuer || c.Issuer == "" {
-		issuer = Errorf(KindInvalid, "issuer", "issuer must have 1 to %d characters", MaxIssuer)
+		issuer = Errorf(KindInvalid, "issuer", "%s must have 1 to %d characters", "issuer", MaxIssuer)
 	}
 	if c.ClientID == "" || len(c.ClientID) > maxClientID {
-		client = Errorf(KindInvalid, "client_id", "client_id must have 1 to %d characters", maxClientID)
+		client = Errorf(KindInvalid, "client_id", "%s must have 1 to %d characters", "client_id", maxClientID)
 	}
 	return []error{issuer, client, ValidateDomains(c.Domains), c.ConnectionSettings.Validate()}
 }
@@ -214,7 +214,7 @@ func (s *ConnectionSettings) Validate() error {
 		return Errorf(KindInvalid, "prompt", "prompt must be empty, login, consent or select_account")
 	}
 	if s.MaxAge < 0 || s.MaxAge > maxMaxAge {
-		return Errorf(KindInvalid, "max_age", "max_age must be 0 to %d seconds", maxMaxAge)
+		return Errorf(KindInvalid, "max_age", "%s must be 0 to %d seconds", "max_age", maxMaxAge)
 	}
 	if len(s.ACRValues) > maxACRValues {
 		return Errorf(KindTooLarge, "acr_values", "at most %d acr_values", maxACRValues)
@@ -225,7 +225,7 @@ func (s *ConnectionSettings) Validate() error {
 		}
 	}
 	if len(s.Name) > maxName {
-		return Errorf(KindInvalid, "name", "name must have at most %d characters", maxName)
+		return Errorf(KindInvalid, "name", "%s must have at most %d characters", "name", maxName)
 	}
 	return ValidateText("name", s.Name)
 }

@@ -126,11 +126,12 @@ func (r *SyncRow) Anonymize() {
 	}
 }
 
-// WithoutValues returns a copy of the error whose message has neither quoted values nor e-mail addresses.
+// WithoutValues returns a copy of the error whose Detail is the stored text without quoted values and e-mail addresses.
 func (e *Error) WithoutValues() *Error {
-	next := *e
-	if first, last := strings.IndexByte(e.Detail, '"'), strings.LastIndexByte(e.Detail, '"'); first < last {
-		next.Detail = e.Detail[:first] + `"…"` + e.Detail[last+1:]
+	next, stored := *e, e.StoredDetail()
+	next.Detail, next.Format, next.Args = stored, "", nil
+	if first, last := strings.IndexByte(stored, '"'), strings.LastIndexByte(stored, '"'); first < last {
+		next.Detail = stored[:first] + `"…"` + stored[last+1:]
 	}
 	words := strings.Split(next.Detail, " ")
 	for i, word := range words {

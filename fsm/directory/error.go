@@ -3,7 +3,11 @@ package directory
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
+
+	"domicile/internal/message"
 )
 
 // Kind says what went wrong in terms that every service can translate into its own protocol. Kinds cross the peer link and
@@ -54,6 +58,8 @@ type Error struct {
 	Kind       Kind
 	Field      string        // the attribute or parameter at fault, empty when none
 	Detail     string        // a sentence for the caller
+	Format     string        // of Detail; empty if Detail is a finished text
+	Args       []any         // of Format
 	RetryAfter time.Duration // with KindUnavailable: when to try again
 	Err        error         // the cause; never shown, never replicated
 	Also       []*Error      // what else is wrong with the same request, each at its own field; never replicated
@@ -61,12 +67,28 @@ type Error struct {
 
 // Errorf returns an *Error of a kind about a field.
 func Errorf(kind Kind, field, format string, args ...any) *Error {
-	return &Error{Kind: kind, Field: field, Detail: fmt.Sprintf(format, args...)}
+	return &Error{Kind: kind, Field: field, Detail: fmt.Sprintf(format, args...), Format: format, Args: message.New(format, args...).Args}
 }
 
 // Unavailable returns a KindUnavailable error that asks the caller to come back after a while.
 func Unavailable(retry time.Duration, cause error, format string, args ...any) *Error {
-	return &Error{Kind: KindUnavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: retry, Err: cause}
+	e := Errorf(KindUnavailable, "", format, args...)
+	e.RetryAfter, e.Err = retry, cause
+	return e
+}
+
+// Message returns Detail for translation. An argument that is the name of the error's field, or its last part, becomes a message.Field.
+func (e *Error) Message() message.Message {
+	if e.Format == "" {
+		return message.Text(e.Detail)
+	}
+	m := message.Message{Format: e.Format, Args: slices.Clone(e.Args)}
+	for i, arg := range m.Args {
+		if name, ok := arg.(string); ok && name != "" && (e.Field == name || strings.HasSuffix(e.Field, "."+name)) {
+			m.Args[i] = message.Field(name)
+		}
+	}
+	return m
 }
 
 // Together returns several refusals of one request as one: the first, with the others beside it. What is not an *Error, or no fault of the

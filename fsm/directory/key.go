@@ -79,17 +79,17 @@ func (k *Key) Validate(now Time) error {
 	case k.Kind > KeyOfBrowser:
 		return Errorf(KindInvalid, "kind", "there is no key of kind %d", k.Kind)
 	case k.Name == "" || len(k.Name) > maxNameLength:
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	case len(k.Rights) == 0 && k.Kind != KeyOfBrowser, len(k.Rights) > maxKeyRights:
 		return Errorf(KindInvalid, "rights", "a key has 1 to %d rights", maxKeyRights)
 	case len(k.Organizations) > maxKeyOrganizations || k.Organization != "" && len(k.Organizations) > 0:
 		return Errorf(KindInvalid, "organizations", "a key of the region may be limited to at most %d organizations", maxKeyOrganizations)
 	case len(k.ReturnURL) > maxReturnURL:
-		return Errorf(KindInvalid, "return_url", "return_url must have at most %d characters", maxReturnURL)
+		return Errorf(KindInvalid, "return_url", "%s must have at most %d characters", "return_url", maxReturnURL)
 	case k.Expires <= now:
-		return Errorf(KindInvalid, "expires_at", "expires_at must be in the future")
+		return Errorf(KindInvalid, "expires_at", "%s must be in the future", "expires_at")
 	case k.Expires > now+MaxKeyLife:
-		return Errorf(KindInvalid, "expires_at", "expires_at must be within five years")
+		return Errorf(KindInvalid, "expires_at", "%s must be within five years", "expires_at")
 	}
 	for _, right := range k.Rights {
 		if right == "" || len(right) > maxKeyRight {

@@ -196,7 +196,7 @@ func (g Guard) IsMuch(lost, all int) bool {
 func (g Guard) Validate() error {
 	switch {
 	case g.People < 0 || g.People > MaxLost:
-		return Errorf(KindInvalid, "guard.people", "people must be 1 to %d", MaxLost)
+		return Errorf(KindInvalid, "guard.people", "%s must be 1 to %d", "people", MaxLost)
 	case g.Percent < 0 || g.Percent > 100:
 		return Errorf(KindInvalid, "guard.percent", "percent must be 1 to 100")
 	case g.Window < 0 || g.Window > MaxGuardWindow || g.Window != 0 && g.Window < minute:

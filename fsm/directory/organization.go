@@ -103,10 +103,10 @@ func (p SignInPolicy) Lifetime() Time {
 func (p SignInPolicy) Validate() error {
 	const least, most = Time(60_000_000), 30 * day
 	if p.SessionLifetime != 0 && (p.SessionLifetime < least || p.SessionLifetime > most) {
-		return Errorf(KindInvalid, "session_lifetime", "session_lifetime must be a minute to 30 days")
+		return Errorf(KindInvalid, "session_lifetime", "%s must be a minute to 30 days", "session_lifetime")
 	}
 	if p.SessionIdle != 0 && (p.SessionIdle < least || p.SessionIdle > most) {
-		return Errorf(KindInvalid, "session_idle", "session_idle must be a minute to 30 days")
+		return Errorf(KindInvalid, "session_idle", "%s must be a minute to 30 days", "session_idle")
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (o *Organization) Validate() error {
 		return err
 	}
 	if name := strings.TrimSpace(o.Name); name == "" || len(o.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	}
 	if len(o.Domains) > MaxDomains {
 		return Errorf(KindInvalid, "domains", "at most %d domains", MaxDomains)
@@ -184,13 +184,13 @@ func (o *Organization) validateProvisioning() error {
 		return Errorf(KindInvalid, "scim", "scim must be off, requested, approved or active")
 	}
 	if len(o.Principal) > maxPrincipalLength {
-		return Errorf(KindInvalid, "principal", "principal must have at most %d characters", maxPrincipalLength)
+		return Errorf(KindInvalid, "principal", "%s must have at most %d characters", "principal", maxPrincipalLength)
 	}
 	if !o.DeletePolicy.Valid() {
 		return Errorf(KindInvalid, "delete_policy", "delete_policy must be delete or deactivate")
 	}
 	if len(o.Plan) > maxPlanLength {
-		return Errorf(KindInvalid, "plan", "plan must have at most %d characters", maxPlanLength)
+		return Errorf(KindInvalid, "plan", "%s must have at most %d characters", "plan", maxPlanLength)
 	}
 	return nil
 }

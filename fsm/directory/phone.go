@@ -81,16 +81,15 @@ var phoneMarks = strings.NewReplacer(" ", "", "-", "", "(", "", ")", "", ".", ""
 // ParsePhone reads a telephone number as people type it, and returns it in the form of ITU-T E.164, such as +15550100199. The
 // error says what is missing and never repeats the number: it may be logged.
 func ParsePhone(typed string) (string, error) {
-	wrong := func(detail string) (string, error) { return "", Errorf(KindInvalid, "number", "%s", detail) }
 	if len(typed) > maxPhoneTyped {
-		return wrong("this is too long for a telephone number")
+		return "", Errorf(KindInvalid, "number", "this is too long for a telephone number")
 	}
 	text := strings.TrimSpace(typed)
 	if scheme, rest, found := strings.Cut(text, ":"); found && strings.EqualFold(scheme, "tel") {
 		text = rest // RFC 3966, as SCIM wants it
 	}
 	if text = phoneMarks.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // +44 (0)20: the zero is for calls within the country
-		return wrong("a telephone number is required, with its country code, such as +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number", "a telephone number is required, with its country code, such as +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")
 	if !international {
@@ -98,15 +97,15 @@ func ParsePhone(typed string) (string, error) {
 	}
 	switch {
 	case strings.Trim(digits, "0123456789") != "":
-		return wrong("a telephone number has digits only, and a + before the country code; leave out letters and extensions")
+		return "", Errorf(KindInvalid, "number", "a telephone number has digits only, and a + before the country code; leave out letters and extensions")
 	case !international:
-		return wrong("the country code is missing: begin with + and the code of the country, such as +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number", "the country code is missing: begin with + and the code of the country, such as +1 555 010 0199")
 	case strings.HasPrefix(digits, "0"):
-		return wrong("no country code begins with 0: after the + comes the code of the country, such as +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number", "no country code begins with 0: after the + comes the code of the country, such as +1 555 010 0199")
 	case len(digits) < minPhoneDigits:
-		return wrong("this is too short for a telephone number with country code and area code")
+		return "", Errorf(KindInvalid, "number", "this is too short for a telephone number with country code and area code")
 	case len(digits) > maxPhoneDigits:
-		return wrong("a telephone number has at most 15 digits, the country code's among them")
+		return "", Errorf(KindInvalid, "number", "a telephone number has at most 15 digits, the country code's among them")
 	}
 	return "+" + digits, nil
 }

@@ -62,9 +62,9 @@ func (r *Role) Validate() error {
 	case !isLabel(string(r.ID)):
 		return Errorf(KindInvalid, "id", "the id of a role must be 1 to %d lower-case letters, digits or inner hyphens", maxSlugLength)
 	case r.Name == "" || len(r.Name) > maxNameLength:
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	case len(r.Description) > MaxDescription:
-		return Errorf(KindInvalid, "description", "description must have at most %d characters", MaxDescription)
+		return Errorf(KindInvalid, "description", "%s must have at most %d characters", "description", MaxDescription)
 	}
 	return nil
 }

@@ -1,8 +1,15 @@
 package directory
 
+import "strings"
+
 // RootAddressReserved is the detail of the error for a user who would get the root user's address.
 const RootAddressReserved = "this is the root user's address; to give it to a person, the root user first changes it at /account/keys, " +
 	"or the operator with domicile org update --root-email"
+
+// RefusedRootAddress reports whether the row's request failed with RootAddressReserved, in the current or the stored wording.
+func (r *SyncRow) RefusedRootAddress() bool {
+	return strings.Contains(r.Detail, RootAddressReserved) || strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])
+}
 
 // HasAddress reports whether a folded address is the user's name or primary address.
 func (u *User) HasAddress(address string) bool {

@@ -29,7 +29,7 @@ type SCIMClient struct {
 // Validate checks the fields that a person chose.
 func (c *SCIMClient) Validate() error {
 	if c.Name == "" || len(c.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	}
 	return validateRedirects("redirect_uris", c.RedirectURIs, validateRedirect)
 }

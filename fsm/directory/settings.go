@@ -75,13 +75,13 @@ func (s *Settings) Validate() error {
 		return Errorf(KindInvalid, "provider_ports", "a port is a number from 1 to 65535")
 	}
 	if s.RequestRate > maxRequestRate {
-		return Errorf(KindInvalid, "request_rate", "request_rate must be at most %d", maxRequestRate)
+		return Errorf(KindInvalid, "request_rate", "%s must be at most %d", "request_rate", maxRequestRate)
 	}
 	if s.EventDays < 0 || s.EventDays > MaxEventDays {
-		return Errorf(KindInvalid, "event_days", "event_days must be at most %d", MaxEventDays)
+		return Errorf(KindInvalid, "event_days", "%s must be at most %d", "event_days", MaxEventDays)
 	}
 	if s.EventMegabytes < 0 || s.EventMegabytes > MaxEventMegabytes {
-		return Errorf(KindInvalid, "event_megabytes", "event_megabytes must be at most %d", MaxEventMegabytes)
+		return Errorf(KindInvalid, "event_megabytes", "%s must be at most %d", "event_megabytes", MaxEventMegabytes)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ const MaxTeams = 10_000
 // Validate checks what a person chose.
 func (t *Team) Validate() error {
 	if strings.TrimSpace(t.Name) == "" || len(t.Name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (t *Token) Opens(now Time) bool { return t.Kind != TokenRefresh && !t.Expir
 // ValidateTokenName wants 1 to 200 characters.
 func ValidateTokenName(name string) error {
 	if name == "" || len(name) > maxNameLength {
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	}
 	return nil
 }

@@ -93,7 +93,7 @@ func (w *Webhook) Wants(eventType string) bool {
 func (w *Webhook) Validate() error {
 	switch {
 	case w.Name == "" || len(w.Name) > maxNameLength:
-		return Errorf(KindInvalid, "name", "name must have 1 to %d characters", maxNameLength)
+		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	case !strings.HasPrefix(w.URL, "https://") && !strings.HasPrefix(w.URL, "http://") || len(w.URL) > maxWebhookURL:
 		return Errorf(KindInvalid, "url", "url must be an https address of at most %d characters", maxWebhookURL)
 	case len(w.Types) > maxWebhookTypes:

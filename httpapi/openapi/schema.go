@@ -273,7 +273,8 @@ func (c *check) list(s *Schema, field string) error {
 		}
 		one, isText := token.(string)
 		if !isText {
-			c.fault(fmt.Sprintf("%s[%d]", field, i), "%s[%d] must be string, not %s", field, i, kindOf(token))
+			item := fmt.Sprintf("%s[%d]", field, i)
+			c.fault(item, "%s must be %s, not %s", item, "string", kindOf(token))
 			if err := c.pass(token); err != nil {
 				return err
 			}
@@ -315,7 +316,7 @@ func (c *check) texts(s *Schema, given, field string, several bool) []string {
 	case err == nil || !several && tooLong(given):
 		c.fault(field, "%s must have at most %d bytes of UTF-8", orBody(field), s.MaxLength)
 	case len(s.Enum) > 0:
-		c.fault(field, "%s %v", orBody(field), err)
+		c.fault(field, "%s must be one of %s", orBody(field), strings.Join(s.Enum, ", "))
 	default:
 		c.fault(field, "%v", err)
 	}

@@ -1,6 +1,9 @@
 package pages
 
 import (
+	"slices"
+
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -110,6 +113,9 @@ func createOrganizationKey(v *Visit) (Done, error) {
 func createRegionKey(v *Visit) (Done, error) { return showKey(askWith(v, api.Do.CreateKey, v.Form)) }
 
 func createSetupLink(v *Visit) (Done, error) {
+	if !slices.ContainsFunc(v.Form["steps"], func(step string) bool { return step != "" }) {
+		return Done{}, directory.Errorf(directory.KindInvalid, "steps", "choose at least one step")
+	}
 	made, err := askWith(v, api.Do.CreateSetupLink, v.Form)
 	return Done{Once: secretShown{made.Name, string(made.URL), true}, File: "key", Made: true}, err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/ui"
 )
@@ -235,7 +236,7 @@ func (o *overviewOf) sync(v *Visit) error {
 	health := Health{Title: "Directory sync", URL: v.URL("/sync-log"), Last: sync.LastUsed}
 	failure, err := lastingFailure(v)
 	if failure != nil {
-		health.Wrong, health.Why = &failure.At, ui.Sentence(v.Language.Told(failure.Detail))
+		health.Wrong, health.Why = &failure.At, ui.Sentence(v.Language.Translate(directory.StoredError(0, "", failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)
 	return err

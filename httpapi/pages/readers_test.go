@@ -25,7 +25,7 @@ func TestReaders_areTranslated(t *testing.T) {
 			said = "%s " + said
 		}
 		for _, l := range ui.New().Languages()[1:] {
-			if example := exampleOf(said); l.Told(example) == example {
+			if !l.Has(said) {
 				t.Errorf("%s: translations/%s/api.json has no %q", at, l.Code, said)
 			}
 		}

@@ -3,9 +3,8 @@ package pages
 import (
 	"go/ast"
 	"go/token"
-	"regexp"
+	"go/types"
 	"slices"
-	"strconv"
 	"testing"
 
 	"domicile/internal/ui"
@@ -26,7 +25,7 @@ func TestRefusals_areTranslated(t *testing.T) {
 			return true
 		}
 		for _, l := range ui.New().Languages()[1:] {
-			if example := exampleOf(said); l.Told(example) == example {
+			if !l.Has(said) {
 				t.Errorf("%s: translations/%s/api.json has no %q", at, l.Code, said)
 			}
 		}
@@ -57,8 +56,11 @@ func detailOf(n ast.Node) (string, bool) {
 		if name != nil && name.Name == "Errorf" && len(n.Args) > 2 {
 			return constants(n.Args[2])
 		}
+		if types.ExprString(n.Fun) == "message.New" {
+			return constants(n.Args[0])
+		}
 	case *ast.KeyValueExpr:
-		if name, ok := n.Key.(*ast.Ident); ok && slices.Contains([]string{"Detail", "exists", "tooMany"}, name.Name) {
+		if name, ok := n.Key.(*ast.Ident); ok && slices.Contains([]string{"Detail", "missing", "exists", "tooMany"}, name.Name) {
 			return constants(n.Value)
 		}
 	}
@@ -76,21 +78,6 @@ func constants(n ast.Expr) (string, bool) {
 		return left + right, some || more
 	}
 	return "%s", false
-}
-
-var verbs = regexp.MustCompile(`%[a-z]`)
-
-// exampleOf fills in values.
-func exampleOf(format string) string {
-	return verbs.ReplaceAllStringFunc(format, func(verb string) string {
-		switch verb {
-		case "%d":
-			return "12"
-		case "%q":
-			return strconv.Quote("x")
-		}
-		return "x"
-	})
 }
 
 // notOfForms are the refusals that no form of the console causes: its fields offer nothing that they refuse, or it has no field for that.

@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"domicile/internal/message"
+)
 
 // AccessOperations are those about what groups lead to, and what was given by hand.
 type AccessOperations struct {
@@ -126,6 +130,8 @@ type AccessPreview struct {
 	Gain     int      `json:"gain" doc:"How many get a team or a role that they do not have."`
 	Lose     int      `json:"lose" doc:"How many lose one."`
 	Warnings []string `json:"warnings"`
+
+	WarningMessages []message.Message `json:"-"` // Warnings, for translation
 
 	Collisions []Collision `json:"collisions" doc:"People who were invited, and whom the identity provider wanted to create: it was refused. The change may convert them."`
 

@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"domicile/internal/message"
+)
 
 // ConnectionOperations are those about connections to identity providers.
 type ConnectionOperations struct {
@@ -127,4 +131,6 @@ type Warning struct {
 
 	Code   string `json:"code" label:"-" doc:"For programs."`
 	Detail string `json:"detail" doc:"For people."`
+
+	Message message.Message `json:"-"` // Detail, for translation
 }

@@ -2,12 +2,13 @@ package ui
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"reflect"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"domicile/internal/message"
 )
 
 // Brand is the name, logo and color of a region or of one organization, on pages and in mails. It is immutable.
@@ -46,15 +47,18 @@ const maxBrandName = 60 // characters
 
 // ChoiceError says what is wrong with one of the choices.
 type ChoiceError struct {
-	Field string // as the configuration and the API call it
-	Why   string
+	Field   string // as the configuration and the API call it
+	message message.Message
 }
 
 // Error implements error.
-func (e *ChoiceError) Error() string { return e.Field + " " + e.Why }
+func (e *ChoiceError) Error() string { return e.message.String() }
+
+// Message returns the error for translation.
+func (e *ChoiceError) Message() message.Message { return e.message }
 
 func wrong(field, format string, values ...any) error {
-	return &ChoiceError{field, fmt.Sprintf(format, values...)}
+	return &ChoiceError{field, message.New(format, values...)}
 }
 
 // NewBrand makes the brand of a region, or returns a *ChoiceError.
@@ -82,16 +86,16 @@ func (b *Brand) For(id, name string, c Choices) *Brand {
 func (b Brand) with(c Choices, root string) (*Brand, error) {
 	b.assets = newAssets(root)
 	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, unicode.IsControl) {
-		return nil, wrong("name", "must be one line of at most %d characters", maxBrandName)
+		return nil, wrong("name", "name must be one line of at most %d characters", maxBrandName)
 	}
 	if u, err := url.Parse(c.Support); c.Support != "" && (err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
-		return nil, wrong("support_url", "must be an https or mailto address")
+		return nil, wrong("support_url", "%s must be an https or mailto address", message.Field("support_url"))
 	}
 	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)
 	if c.Color != "" {
 		chosen, ok := parseColor(c.Color)
 		if !ok {
-			return nil, wrong("color", "%q must be like #1f6153", c.Color)
+			return nil, wrong("color", "color %q must be like #1f6153", c.Color)
 		}
 		b.Color, b.OnColor, b.Sheet = c.Color, chosen.text().String(), b.assets.add("brand.css", sheetOf(chosen))
 	}

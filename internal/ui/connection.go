@@ -61,6 +61,8 @@ var labels = map[string]string{
 	"took the place of":       "Replaces",
 	"at the first sign-in":    "At the first sign-in",
 
+	"since":              "From",
+	"until":              "To",
 	"display_name":       "Name",
 	"description":        "Description",
 	"url":                "Address",
@@ -141,7 +143,7 @@ func (l *Language) Label(name string) string {
 	if words, ok := labels[name]; ok {
 		return l.Text(words)
 	}
-	return l.Told(name)
+	return l.TranslateText(name)
 }
 
 // Setting returns the value of such a field as people read it; empty for none.

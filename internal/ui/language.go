@@ -14,7 +14,9 @@ import (
 
 	"golang.org/x/text/feature/plural"
 	"golang.org/x/text/language"
-	"golang.org/x/text/message"
+	textmessage "golang.org/x/text/message"
+
+	"domicile/internal/message"
 )
 
 // The texts of the pages in each language: the files of translations/de have the German one of each English text. A language is added by its
@@ -28,9 +30,9 @@ type Language struct {
 	Code    string // "en", as HTML and the cookie have it
 	Name    string // as its speakers call it
 	tag     language.Tag
-	texts   map[string]forms // by the English text
-	sayings func() []saying
-	printer *message.Printer // writes numbers as the language does
+	texts   map[string]forms        // by the English text
+	catalog func() *message.Catalog // of the formats in api.json
+	printer *textmessage.Printer    // writes numbers as the language does
 }
 
 // forms are those of a text that depend on its first number: "one", "few", "other" …, as of Unicode's plural rules.
@@ -62,8 +64,8 @@ func readLanguages() []*Language {
 
 func readLanguage(code string) *Language {
 	tag := language.MustParse(code)
-	l := &Language{Code: code, tag: tag, texts: map[string]forms{}, printer: message.NewPrinter(tag)}
-	var told []string
+	l := &Language{Code: code, tag: tag, texts: map[string]forms{}, printer: textmessage.NewPrinter(tag)}
+	var formats []string
 	for _, file := range must(fs.Glob(textFiles, "translations/"+code+"/*.json")) {
 		texts := make(map[string]forms)
 		if err := json.Unmarshal(must(textFiles.ReadFile(file)), &texts); err != nil {
@@ -71,10 +73,10 @@ func readLanguage(code string) *Language {
 		}
 		maps.Copy(l.texts, texts)
 		if path.Base(file) == "api.json" {
-			told = slices.Sorted(maps.Keys(texts))
+			formats = slices.Sorted(maps.Keys(texts))
 		}
 	}
-	l.sayings = sync.OnceValue(func() []saying { return sayingsOf(told) }) // compiling them would delay every start
+	l.catalog = sync.OnceValue(func() *message.Catalog { return message.NewCatalog(formats) })
 	l.Name = l.Text(languageName)
 	return l
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"domicile/internal/message"
 )
 
 // said are the texts of the templates that stand in them.
@@ -105,33 +107,29 @@ func TestLanguage_Text(t *testing.T) {
 }
 
 // The API's English messages are translated into the person's language, with their values.
-func TestLanguage_Told(t *testing.T) {
+func TestLanguage_Translate(t *testing.T) {
 	german, english := New().LanguageFor("de", ""), New().LanguageFor("en", "")
-	for said, want := range map[string]string{
-		"12345 of 20000 people lose something":          "12.345 von 20.000 Personen verlieren Zugriff",
-		`group "%d \"x\" <b>" is empty`:                 `Die Gruppe "%d \"x\" <b>" ist leer`,
-		"nobody has translated this: 100 %":             "nobody has translated this: 100 %",
-		"display_name must have at most 300 characters": "„Name“ darf höchstens 300 Zeichen haben",
-		`there is no webhook "x"`:                       `Webhook "x" gibt es hier nicht`,
-		`there is no team "x"`:                          `Es gibt kein Team "x"`, // the one that says most of it
+	for _, test := range []struct {
+		language *Language
+		message  message.Message
+		want     string
+	}{
+		{german, message.New("%d of %d people lose something", uint32(12345), 20000), "12.345 von 20.000 Personen verlieren Zugriff"},
+		{german, message.New("group %q is empty", `%d "x" <b>`), `Die Gruppe "%d \"x\" <b>" ist leer`},
+		{german, message.New("%v", message.Errorf("group %q is empty", "name")), `Die Gruppe "name" ist leer`},
+		{german, message.New("not translated: %d %%", 1000), "not translated: 1000 %"},
+		{german, message.New("%s must have at most %d characters", message.Field("display_name"), 300), "„Name“ darf höchstens 300 Zeichen haben"},
+		{german, message.Text(`there is no webhook "x"`), `Webhook "x" gibt es hier nicht`},
+		{german, message.Text(`there is no team "x"`), `Es gibt kein Team "x"`},
+		{german, message.Text("not translated: 100 %"), "not translated: 100 %"},
+		{english, message.New("%s must be in the future", message.Field("expires_at")), "“Expires on” must be in the future"},
+		{english, message.New("%s must be %d to %d", message.Field("request_rate"), -1, 1000000), "“Requests per second” must be -1 to 1,000,000"},
+		{english, message.New("%s must be later than %s", message.Field("until"), message.Field("since")), "“To” must be later than “From”"},
+		{english, message.New("there is no %s %q", "role", "x"), `there is no role "x"`},
+		{english, message.New("%d names collide: %s", 1, "x"), "1 name collides: x"},
 	} {
-		if got := german.Told(said); got != want {
-			t.Errorf("%q is told as %q, want %q", said, got, want)
-		}
-	}
-	for said, want := range map[string]string{ // English names fields as the pages do
-		"nobody has translated this: 100 %":             "nobody has translated this: 100 %",
-		"display_name must have at most 300 characters": "“Name” must have at most 300 characters",
-		"expires_at must be in the future":              "“Expires on” must be in the future",
-		`there is no role "x"`:                          `there is no role "x"`,
-		`there is no role ""`:                           "choose a role first",
-		"request_rate must be -1 to 1000000":            "“Requests per second” must be -1 to 1,000,000",
-		"event_megabytes must be integer, not string":   "“Storage for events in MiB” must be integer, not string",
-		"steps is required":                             "choose at least one step",
-		"until must be later than since":                "“To” must be later than “From”",
-	} {
-		if got := english.Told(said); got != want {
-			t.Errorf("%q is told as %q in English, want %q", said, got, want)
+		if got := test.language.Translate(test.message); got != test.want {
+			t.Errorf("%s: Translate(%q) = %q, want %q", test.language.Code, test.message, got, test.want)
 		}
 	}
 }

@@ -21,18 +21,18 @@ const (
 )
 
 var (
-	errNoLogo  = wrong("logo", "is not a PNG, JPEG or SVG file")
-	errDamaged = wrong("logo", "is damaged or incomplete: save it again")
+	errNoLogo  = wrong("logo", "logo is not a PNG, JPEG or SVG file")
+	errDamaged = wrong("logo", "logo is damaged or incomplete: save it again")
 )
 
 // ReadLogo finds out what a file is from how it begins. The error is a *ChoiceError.
 func ReadLogo(file string) (Logo, error) {
 	if len(file) > MaxLogo {
-		return Logo{}, wrong("logo", "is larger than %d KiB", MaxLogo>>10)
+		return Logo{}, wrong("logo", "logo is larger than %d KiB", MaxLogo>>10)
 	}
 	if size, format, err := image.DecodeConfig(strings.NewReader(file)); err == nil && (format == "png" || format == "jpeg") {
 		if max(size.Width, size.Height) > maxLogoSide {
-			return Logo{}, wrong("logo", "is wider or higher than %d pixels", maxLogoSide)
+			return Logo{}, wrong("logo", "logo is wider or higher than %d pixels", maxLogoSide)
 		}
 		return Logo{Asset{"image/" + format, []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}

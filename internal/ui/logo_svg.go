@@ -19,12 +19,12 @@ const (
 )
 
 var (
-	errScript   = wrong("logo", "contains a script: save it as a plain SVG, or as a PNG")
-	errExternal = wrong("logo", "refers to another file or address: save it with its pictures embedded, and without links")
+	errScript   = wrong("logo", "logo contains a script: save it as a plain SVG, or as a PNG")
+	errExternal = wrong("logo", "logo refers to another file or address: save it with its pictures embedded, and without links")
 )
 
 func unsupported(name string) error {
-	return wrong("logo", "contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
+	return wrong("logo", "logo contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
 }
 
 // svgElements are the allowed elements of the SVG namespace. The last two lines are drafts that Inkscape writes.
@@ -126,7 +126,7 @@ func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
 	case name == "svg" && space != svgSpace:
-		return wrong("logo", "needs xmlns=%q in its svg element", svgSpace)
+		return wrong("logo", "logo needs xmlns=%q in its svg element", svgSpace)
 	case name == "script":
 		return errScript
 	case name == "foreignObject" && n.isFigmaEffect():

@@ -86,7 +86,8 @@ func readPages() *Pages {
 // readTemplates makes the templates of one language: they share all but what "t" says.
 func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	functions := template.FuncMap{
-		"asset": p.url, "t": l.Text, "told": l.Told, "fill": l.Fill, "bold": l.Bold, "label": l.Label, "minute": l.Minute, "lastday": l.LastDay, "span": l.Span, "setting": l.Setting,
+		"asset": p.url, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
+		"fill": l.Fill, "bold": l.Bold, "label": l.Label, "minute": l.Minute, "lastday": l.LastDay, "span": l.Span, "setting": l.Setting,
 		"language": func() *Language { return l }, "languages": p.Languages,
 	}
 	for name, function := range formats {

@@ -1,0 +1,53 @@
+package directory
+
+import (
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"domicile/internal/message"
+)
+
+// storedFormatsJSON maps each error format in fsm/... to the format in which the ledger stores it. Every release must store the same bytes, so
+// rewording an error changes its key and never its value.
+//
+//go:embed storedformats.json
+var storedFormatsJSON []byte
+
+type formatTable struct {
+	stored  map[string]string // by current format
+	current map[string]string // by stored format
+	catalog *message.Catalog  // of stored formats
+}
+
+var storedFormats = sync.OnceValue(func() formatTable {
+	t := formatTable{current: map[string]string{}}
+	if err := json.Unmarshal(storedFormatsJSON, &t.stored); err != nil {
+		panic(fmt.Errorf("storedformats.json: %w", err))
+	}
+	for _, format := range slices.Sorted(maps.Keys(t.stored)) {
+		t.current[t.stored[format]] = format
+	}
+	t.catalog = message.NewCatalog(slices.Sorted(maps.Keys(t.current)))
+	return t
+})
+
+// StoredDetail returns Detail in the wording that the ledger stores and sends to peers.
+func (e *Error) StoredDetail() string {
+	if format, ok := storedFormats().stored[e.Format]; ok {
+		return fmt.Sprintf(format, e.Args...)
+	}
+	return e.Detail
+}
+
+// StoredError is the inverse of StoredDetail: it returns an error in the current wording. A text in no known format is kept as it is.
+func StoredError(kind Kind, field, stored string) *Error {
+	table := storedFormats()
+	if m, ok := table.catalog.Parse(stored); ok {
+		return Errorf(kind, field, table.current[m.Format], m.Args...)
+	}
+	return &Error{Kind: kind, Field: field, Detail: stored}
+}

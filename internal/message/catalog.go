@@ -1,0 +1,76 @@
+package message
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Catalog recovers the format and the arguments of a finished sentence, such as one that was stored.
+type Catalog struct{ patterns []pattern }
+
+type pattern struct {
+	format   string
+	literals []string
+	verbs    []byte
+	length   int // of all literals and quotation marks
+}
+
+// NewCatalog returns a catalog of formats. Their verbs must be %d, %q, %s or %v, without flags.
+func NewCatalog(formats []string) *Catalog {
+	c := &Catalog{}
+	for _, format := range formats {
+		literals, verbs := split(format)
+		c.patterns = append(c.patterns, pattern{format, literals, verbs, len(strings.Join(literals, "")) + 2*strings.Count(string(verbs), "q")})
+	}
+	slices.SortFunc(c.patterns, func(a, b pattern) int { return cmp.Or(b.length-a.length, cmp.Compare(a.format, b.format)) })
+	return c
+}
+
+// Parse returns a message whose String is exactly text. If several formats match, the one with the most literal text wins.
+func (c *Catalog) Parse(text string) (Message, bool) {
+	for _, p := range c.patterns {
+		if !strings.HasSuffix(text, p.literals[len(p.verbs)]) {
+			continue
+		}
+		if args, ok := match(text, p.literals, p.verbs); ok {
+			return Message{p.format, args}, true
+		}
+	}
+	return Message{}, false
+}
+
+func match(text string, literals []string, verbs []byte) ([]any, bool) {
+	text, ok := strings.CutPrefix(text, literals[0])
+	if !ok || len(verbs) == 0 {
+		return nil, ok && text == ""
+	}
+	for end := len(text); end > 0; end-- {
+		if !strings.HasPrefix(text[end:], literals[1]) {
+			continue
+		}
+		if arg, ok := parseArg(verbs[0], text[:end]); ok {
+			if rest, ok := match(text[end:], literals[1:], verbs[1:]); ok {
+				return append([]any{arg}, rest...), true
+			}
+		}
+	}
+	return nil, false
+}
+
+// parseArg returns the value that the verb formats as text.
+func parseArg(verb byte, text string) (any, bool) {
+	switch verb {
+	case 'd':
+		if n, err := strconv.Atoi(text); err == nil {
+			return n, strconv.Itoa(n) == text
+		}
+		n, err := strconv.ParseUint(text, 10, 64)
+		return n, err == nil && strconv.FormatUint(n, 10) == text
+	case 'q':
+		value, err := strconv.Unquote(text)
+		return value, err == nil && strconv.Quote(value) == text
+	}
+	return text, true
+}

@@ -1,0 +1,102 @@
+package message
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Message is a fmt format with its arguments. The format is the key of the message in the translation files.
+type Message struct {
+	Format string
+	Args   []any
+}
+
+// Field is an argument that names a field of the API. Pages show the field's label instead.
+type Field string
+
+// New returns a message. It converts the arguments to the types that Catalog.Parse returns: int for %d, and string for %q, %s and %v.
+// An argument that is or has a Message becomes a nested Message.
+func New(format string, args ...any) Message {
+	m := Message{Format: format, Args: slices.Clone(args)}
+	for i, verb := range m.Verbs() {
+		if i < len(args) {
+			m.Args[i] = simplify(verb, args[i])
+		}
+	}
+	return m
+}
+
+// Text returns a message for a finished sentence whose format is not known.
+func Text(text string) Message { return Message{Format: "%s", Args: []any{text}} }
+
+// simplify returns a value that the verb formats exactly like arg.
+func simplify(verb byte, arg any) any {
+	switch verb {
+	case 'd':
+		if n, err := strconv.Atoi(fmt.Sprintf("%d", arg)); err == nil {
+			return n
+		}
+	case 'q':
+		quoted := fmt.Sprintf("%q", arg)
+		if text, err := strconv.Unquote(quoted); err == nil && strconv.Quote(text) == quoted {
+			return text
+		}
+	case 's', 'v':
+		text := fmt.Sprintf("%"+string(verb), arg)
+		switch arg := arg.(type) {
+		case Field, Message:
+			return arg
+		case interface{ Message() Message }:
+			if nested := arg.Message(); nested.String() == text {
+				return nested
+			}
+		}
+		return text
+	}
+	return arg
+}
+
+// String returns the message in English.
+func (m Message) String() string { return fmt.Sprintf(m.Format, m.Args...) }
+
+// Verbs returns the verb for each argument, such as 'd' for %d.
+func (m Message) Verbs() []byte {
+	_, verbs := split(m.Format)
+	return verbs
+}
+
+// split returns the verbs of a format and the literal text around them. There is one more literal than there are verbs.
+func split(format string) (literals []string, verbs []byte) {
+	literal := ""
+	for {
+		before, after, _ := strings.Cut(format, "%")
+		literal += before
+		switch {
+		case after == "":
+			return append(literals, literal), verbs
+		case after[0] == '%':
+			literal += "%"
+		default:
+			literals, verbs, literal = append(literals, literal), append(verbs, after[0]), ""
+		}
+		format = after[1:]
+	}
+}
+
+// Errorf is like fmt.Errorf without %w. The error keeps its format and arguments when it is an argument of another message.
+func Errorf(format string, args ...any) error {
+	return &formatError{fmt.Sprintf(format, args...), New(format, args...)}
+}
+
+type formatError struct {
+	text    string
+	message Message
+}
+
+// Error implements error.
+func (e *formatError) Error() string { return e.text }
+
+// Message returns the error's format and arguments.
+func (e *formatError) Message() Message { return e.message }
