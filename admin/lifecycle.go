@@ -17,7 +17,7 @@ import (
 // unknown or the root user, KindTooLarge over directory.MaxConvert, KindNotFound without the organization.
 func (s *Service) convertUsers(ctx context.Context, at api.At, in api.UserConversion) (api.UserConversionResult, error) {
 	if len(in.IDs) == 0 {
-		return api.UserConversionResult{}, directory.Errorf(directory.KindInvalid, "ids", "say which users: ids is empty")
+		return api.UserConversionResult{}, directory.Errorf(directory.KindInvalid, "ids", "select at least one person")
 	}
 	o, err := s.Organization(ctx, at)
 	if err != nil {

@@ -30,7 +30,7 @@ func Allow(at api.At, need api.Need) error {
 	case at.May(need):
 		return nil
 	case at.Authority.May(need.Least) && at.Guest:
-		return directory.Errorf(directory.KindForbidden, "", "a set-up link does not let you do this: ask an owner of the organization")
+		return directory.Errorf(directory.KindForbidden, "", "you cannot do this with a setup link: ask an owner of the organization")
 	case at.Authority.May(need.Least):
 		return directory.Errorf(directory.KindForbidden, "", "this key has not the right %s", need.Right)
 	case at.Authority == api.BreakGlass && api.Owner.May(need.Least):

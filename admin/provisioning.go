@@ -45,8 +45,7 @@ func changeProvisioning(settings *directory.Settings, o *state.Organization, nex
 	switched := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
 	if switched && !settings.SCIMWithoutSignIn && settings.Allows(next.Plan).SignIn && !o.Federated() {
 		return directory.Errorf(directory.KindConflict, "scim",
-			"SCIM cannot become %s before sign-in is live: add an enabled OpenID Connect connection first, "+
-				"or set scim_without_sign_in in the region's settings", next.SCIM)
+			"directory sync cannot become %s before single sign-on is set up: enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (tx *applying) yielding(o *state.Organization, p *command.CreateUser) ([]*d
 		held = held && holder.Source == directory.SourceSCIM && !holder.Active
 		if what := tx.endedByProvider(o, p.UserNameKey); !p.Confirmed && (held || what != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
-				"the identity provider %s this person lately: only an owner may invite them again, with confirm", cmp.Or(what, "deactivated"))
+				"the identity provider %s this person recently: only an owner may invite them again, and must confirm it", cmp.Or(what, "deactivated"))
 		}
 		if held {
 			return []*directory.User{holder}, nil
@@ -151,5 +151,5 @@ func sendInvitation(tx *applying, o *state.Organization, p *command.SendInvitati
 }
 
 func ended() *directory.Error {
-	return directory.Errorf(directory.KindInvalid, "expires_at", "the end is over already")
+	return directory.Errorf(directory.KindInvalid, "expires_at", "this date is in the past: choose a later one")
 }

@@ -30,7 +30,7 @@ func restoreUser(tx *applying, o *state.Organization, p *command.RestoreUser) (c
 	}
 	if holder, taken := o.UserByName(deleted.User.UserNameKey); taken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "userName",
-			"userName %q is taken by user %s; rename that user first", deleted.User.UserName, holder.ID)
+			"somebody else has the user name %q by now (%s): rename them first", deleted.User.UserName, holder.ID)
 	}
 	if refusal := tx.reserveRootAddress(o, nil, deleted.User); refusal != nil {
 		return command.Result{}, refusal

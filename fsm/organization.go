@@ -87,7 +87,7 @@ func deleteOrganization(tx *applying, o *state.Organization, p *command.DeleteOr
 // namesFree checks that slug, reference id and domains belong to no other organization.
 func namesFree(tx *applying, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
-		return directory.Errorf(directory.KindConflict, "slug", "slug %q is taken", f.Slug)
+		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is taken", f.Slug)
 	}
 	if holder, taken := tx.state.OrganizationByReferenceID(f.ReferenceID); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "reference_id", "another organization has the reference id %q", f.ReferenceID)

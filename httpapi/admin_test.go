@@ -285,7 +285,7 @@ func TestAdmin_bodies(t *testing.T) {
 	o.refused(ask{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`}, http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
 		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the body must be UTF-8",
-		`{"slug":"x","name":"\ud800"}`:           "name must not hold U+FFFD, which stands for a character that was lost",
+		`{"slug":"x","name":"\ud800"}`:           "name contains a character that was lost in copying (U+FFFD)",
 		`{"slug":"x","name":"a\u0007b"}`:         "name must not hold control characters",
 		"{\"slug\":\"x\",\"name\":\"a\u2028b\"}": "name must not hold control characters",
 	} {

@@ -126,7 +126,7 @@ func (a *server) visit(c *gin.Context, page *pages.Page) (v *pages.Visit, answer
 	}
 	about(c, o.ID)
 	if !page.For.May(caller) {
-		return nil, false, directory.Errorf(directory.KindForbidden, "", "your role in %s does not open this page", o.Name)
+		return nil, false, directory.Errorf(directory.KindForbidden, "", "your role in %s does not have access to this page", o.Name)
 	}
 	return &pages.Visit{
 		Context: c.Request.Context(), Console: a.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
@@ -337,5 +337,5 @@ func (a *server) chooseLanguage(c *gin.Context) error {
 
 // unknownForm refuses a form that asks for nothing the page offers.
 func unknownForm() error {
-	return directory.Errorf(directory.KindInvalid, "", "this form says nothing that the page does")
+	return directory.Errorf(directory.KindInvalid, "", "this page does not support this action")
 }

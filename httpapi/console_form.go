@@ -33,9 +33,9 @@ func (a *server) meanwhile(c *gin.Context, all []pages.Page, page *pages.Page, v
 		var faults []error
 		for _, field := range both {
 			if there := form.Words(field); there != "" {
-				faults = append(faults, directory.Errorf(directory.KindConflict, field, "somebody has changed this meanwhile to “%s”: send the form again to replace it", there))
+				faults = append(faults, directory.Errorf(directory.KindConflict, field, "somebody has changed this to “%s” in the meantime: submit the form again to replace it", there))
 			} else {
-				faults = append(faults, directory.Errorf(directory.KindConflict, field, "somebody has emptied this meanwhile: send the form again to replace it"))
+				faults = append(faults, directory.Errorf(directory.KindConflict, field, "somebody has removed this value in the meantime: submit the form again to replace it"))
 			}
 		}
 		return directory.Together(faults...)

@@ -194,7 +194,7 @@ func rootOf(path string) string {
 
 // statusRefusal answers what HTTP itself refuses.
 func statusRefusal(status int) *refusal {
-	detail := "there is nothing at this address"
+	detail := "this page does not exist"
 	if status == http.StatusMethodNotAllowed {
 		detail = "this address does not know the method; Allow lists those that it knows"
 	}

@@ -72,7 +72,7 @@ func TestWalk_refusals(t *testing.T) {
 		"too large":        {protocolProblem, read, 413, "", "at most 10 bytes"},
 		"too large SCIM":   {protocolSCIM, read, 413, "", "at most 10 bytes"},
 		"too large page":   {protocolPage, read, 413, "", "at most 10 bytes"},
-		"fault":            {protocolProblem, fails(errors.New("secret-cause")), 500, "", "Fault on our side"},
+		"fault":            {protocolProblem, fails(errors.New("secret-cause")), 500, "", "Internal error"},
 		"fault SCIM":       {protocolSCIM, fails(errors.New("secret-cause")), 500, "", `"status":"500"`},
 		"fault page":       {protocolPage, fails(errors.New("secret-cause")), 500, "", "Internal error"},
 		"conflict SCIM":    {protocolSCIM, fails(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`},
@@ -82,7 +82,7 @@ func TestWalk_refusals(t *testing.T) {
 		"stale SCIM":       {protocolSCIM, fails(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`},
 		"forbidden page":   {protocolPage, fails(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;"},
 		"wrapped":          {protocolProblem, fails(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone"},
-		"panic with a map": {protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Fault on our side"},
+		"panic with a map": {protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Internal error"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := serveOne(t, class{name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond}, test.handle)

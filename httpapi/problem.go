@@ -60,18 +60,18 @@ type verdict struct {
 
 // verdicts has a row per kind.
 var verdicts = map[directory.Kind]verdict{
-	directory.KindInternal:        {http.StatusInternalServerError, "Fault on our side"},
+	directory.KindInternal:        {http.StatusInternalServerError, "Internal error"},
 	directory.KindInvalid:         {http.StatusBadRequest, "Invalid request"},
 	directory.KindNotFound:        {http.StatusNotFound, "Not found"},
 	directory.KindConflict:        {http.StatusConflict, "Conflict"},
-	directory.KindStale:           {http.StatusPreconditionFailed, "Changed meanwhile"},
+	directory.KindStale:           {http.StatusPreconditionFailed, "Changed in the meantime"},
 	directory.KindUnauthenticated: {http.StatusUnauthorized, "Not authenticated"},
 	directory.KindForbidden:       {http.StatusForbidden, "Not allowed"},
 	directory.KindTooLarge:        {http.StatusRequestEntityTooLarge, "Too large"},
-	directory.KindUnavailable:     {http.StatusServiceUnavailable, "Briefly unavailable"},
-	directory.KindExpired:         {http.StatusServiceUnavailable, "Briefly unavailable"},
-	directory.KindReplayed:        {http.StatusConflict, "Used before"},
-	directory.KindGone:            {http.StatusGone, "Not kept any more"},
+	directory.KindUnavailable:     {http.StatusServiceUnavailable, "Temporarily unavailable"},
+	directory.KindExpired:         {http.StatusServiceUnavailable, "Temporarily unavailable"},
+	directory.KindReplayed:        {http.StatusConflict, "Already used"},
+	directory.KindGone:            {http.StatusGone, "No longer available"},
 	directory.KindMoved:           {http.StatusMisdirectedRequest, "Moved"},
 }
 
@@ -115,7 +115,7 @@ func refusalOfKind(e *directory.Error) *refusal {
 		retryAfter: e.RetryAfter, cause: e.Err,
 	}
 	if e.Kind == directory.KindInternal {
-		r.field, r.detail, r.cause = "", "something failed on our side; the request id finds it in our logs", e
+		r.field, r.detail, r.cause = "", "an error occurred on our side; we can look it up in our logs by the reference (the request ID)", e
 	}
 	if r.status == http.StatusServiceUnavailable && r.detail == "" {
 		r.detail = "try again in a moment"

@@ -126,7 +126,7 @@ func warnings(o *state.Organization, next *directory.Rules, d *Difference, now d
 	var all []message.Message
 	warn := func(format string, args ...any) { all = append(all, message.New(format, args...)) }
 	if d.Lose*100 > d.People*many {
-		warn("%d of %d people lose something", d.Lose, d.People)
+		warn("%d of %d people lose access", d.Lose, d.People)
 	}
 	lost := func(r RoleDifference) bool { return r.Role == directory.RoleOwner && r.Lose > 0 }
 	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, lost) {
@@ -164,10 +164,10 @@ func warnings(o *state.Organization, next *directory.Rules, d *Difference, now d
 		groups []string
 		format string
 	}{
-		{gone, "group %q is gone: it leads nobody anywhere until the identity provider makes it again"},
+		{gone, "group %q was deleted: its mapping has no effect until the identity provider creates it again"},
 		{empty, "group %q is empty"},
-		{back, "group %q is gone, and another group has its name now: let that take its place"},
-		{nested, "group %q holds other groups, whose members do not count"},
+		{back, "group %q was deleted, and a new group has the same name: use the new one in the mappings"},
+		{nested, "group %q contains other groups, whose members are not included"},
 	} {
 		slices.Sort(fault.groups)
 		for _, group := range fault.groups[:min(len(fault.groups), named)] {

@@ -37,7 +37,7 @@ func (s *Service) PutSettings(ctx context.Context, at api.At, in api.AccessChang
 		}
 		present, next := c.o.Rules().Settings(), &c.change.Settings
 		if in.Version != 0 && in.Version != present.Version {
-			outdated = directory.Errorf(directory.KindStale, "version", "somebody has changed the rules meanwhile: look at them again")
+			outdated = directory.Errorf(directory.KindStale, "version", "somebody has changed the mappings in the meantime: review them again")
 			return nil
 		}
 		now, err := s.preview(at, c, api.Paging{})
@@ -49,7 +49,7 @@ func (s *Service) PutSettings(ctx context.Context, at api.At, in api.AccessChang
 		}
 		if now.Digest != in.Preview {
 			return &api.Outdated{Preview: now, Err: directory.Errorf(directory.KindConflict, "preview",
-				"since the preview groups or rules have changed: %d people would gain and %d lose something now", now.Gain, now.Lose)}
+				"groups or mappings have changed since the preview: now %d people would gain access and %d would lose access", now.Gain, now.Lose)}
 		}
 		if c.changesNothing() {
 			shown = showAccess(c.o, present)

@@ -234,7 +234,7 @@ func (s *Service) RemoveMember(ctx context.Context, at api.At, _ api.None) (api.
 		for _, why := range t.Why {
 			if why.Group != nil {
 				return api.None{}, directory.Errorf(directory.KindConflict, "",
-					"what was given by hand is gone; group %q of %s still puts the person in the team: remove them there",
+					"the manual assignment was removed; the person is still in the team because of group %q of %s: remove them there",
 					why.Group.DisplayName, o.Record().PrincipalName())
 			}
 		}

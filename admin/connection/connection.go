@@ -212,7 +212,7 @@ func (s *Service) register(next *directory.Connection, in *registration) error {
 	}
 	if len(secret) == 0 && in.AuthMethod.NeedsSecret() {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
-			"client_secret is required for a new connection and when issuer or client_id change")
+			"a client secret is required for a new connection, and when the issuer or client ID changes")
 	}
 	if !bytes.Equal(secret, next.ClientSecret) {
 		next.PreviousSecret = nil
@@ -436,7 +436,7 @@ func leadHere(o *state.Organization, next *directory.Connection) error {
 	for _, domain := range next.Domains {
 		if other, ok := o.ConnectionNaming(domain); ok && next.Enabled && other.ID != next.ID {
 			taken = append(taken, directory.Errorf(directory.KindConflict, "domains",
-				"%s leads to the connection %q; take it away there first", domain, names[other.ID]))
+				"%s belongs to the connection %q; remove it there first", domain, names[other.ID]))
 		}
 	}
 	return directory.Together(taken...)

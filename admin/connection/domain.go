@@ -218,7 +218,7 @@ func (s *Service) deleteDomain(ctx context.Context, at api.At, _ api.None) (api.
 		return api.None{}, err
 	}
 	if claim.Domain == nil {
-		return api.None{}, directory.Errorf(directory.KindConflict, "", "the operator of the service gave the organization this domain, and can take it away")
+		return api.None{}, directory.Errorf(directory.KindConflict, "", "the operator of the service assigned this domain; only they can remove it")
 	}
 	_, err = s.Propose(ctx, at, &command.DeleteDomain{Name: at.ID})
 	return api.None{}, err

@@ -119,7 +119,7 @@ func (s *Service) Confirm(ctx context.Context, at api.At, sealed string, typed a
 	}
 	c, ok := s.unseal(at, sealed)
 	if !ok || s.Now().Unix() >= c.Expires {
-		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "", "no code waits for you in this browser, or it took too long; ask for a new one")
+		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "", "the code has expired, or was requested in another browser; request a new one")
 	}
 	if err := s.count(ctx, maxTries, CodeLife+rememberSlack, "tried", c.ID); err != nil {
 		if directory.KindOf(err) == directory.KindTooLarge {
@@ -128,7 +128,7 @@ func (s *Service) Confirm(ctx context.Context, at api.At, sealed string, typed a
 		return api.OwnPhone{}, err
 	}
 	if !seal.EqualHash(c.hashOf(code), directory.Hash(c.Code)) {
-		return api.OwnPhone{}, directory.Errorf(directory.KindInvalid, "code", "this is not the code that was sent")
+		return api.OwnPhone{}, directory.Errorf(directory.KindInvalid, "code", "this code is wrong")
 	}
 	n, err := s.find(ctx, at)
 	if err != nil {

@@ -146,9 +146,9 @@ func (s *Service) choose(at api.At, w *directory.Webhook, in *api.WebhookFields)
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
-		return directory.Errorf(directory.KindInvalid, "url", "url must be an https address without a fragment")
+		return directory.Errorf(directory.KindInvalid, "url", "the address must begin with https and have no fragment (#)")
 	case u.User != nil && w.URL != before: // an existing webhook can still be paused
-		return directory.Errorf(directory.KindInvalid, "url", "url must have no name or password before the host: events are signed instead, and the signature tells that they are ours")
+		return directory.Errorf(directory.KindInvalid, "url", "the address must not contain a user name or password: use the signature to authenticate events")
 	}
 	return nil
 }

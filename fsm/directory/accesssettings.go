@@ -141,7 +141,7 @@ func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 	}
 	for _, mapping := range r.Roles {
 		if mapping.Role == RoleOwner && !ownerByGroup {
-			return Errorf(KindForbidden, field("roles"), "groups make nobody an owner until owner_by_group allows it")
+			return Errorf(KindForbidden, field("roles"), "to make people owners by group, turn on “Groups can make people owners” (owner_by_group) first")
 		}
 	}
 	if r.TeamRole != "" && !r.TeamRole.InTeam() {

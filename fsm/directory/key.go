@@ -81,7 +81,7 @@ func (k *Key) Validate(now Time) error {
 	case k.Name == "" || len(k.Name) > maxNameLength:
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	case len(k.Rights) == 0 && k.Kind != KeyOfBrowser, len(k.Rights) > maxKeyRights:
-		return Errorf(KindInvalid, "rights", "a key has 1 to %d rights", maxKeyRights)
+		return Errorf(KindInvalid, "rights", "choose 1 to %d rights for the key", maxKeyRights)
 	case len(k.Organizations) > maxKeyOrganizations || k.Organization != "" && len(k.Organizations) > 0:
 		return Errorf(KindInvalid, "organizations", "a key of the region may be limited to at most %d organizations", maxKeyOrganizations)
 	case len(k.ReturnURL) > maxReturnURL:

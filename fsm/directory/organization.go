@@ -201,10 +201,10 @@ var reservedSlugs = []string{"start", "local", "emergency", "setup", "initiate"}
 // ValidateSlug wants 1 to 63 of a–z, 0–9 and inner hyphens: a DNS label. A few words are taken by pages of ours.
 func ValidateSlug(slug string) error {
 	if slices.Contains(reservedSlugs, slug) {
-		return Errorf(KindInvalid, "slug", "slug %q is reserved", slug)
+		return Errorf(KindInvalid, "slug", "the short name %q is reserved", slug)
 	}
 	if !isLabel(slug) {
-		return Errorf(KindInvalid, "slug", "slug must be 1 to %d lower-case letters, digits or inner hyphens", maxSlugLength)
+		return Errorf(KindInvalid, "slug", "the short name must be 1 to %d lowercase letters, digits or inner hyphens", maxSlugLength)
 	}
 	return nil
 }

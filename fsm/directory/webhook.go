@@ -95,7 +95,7 @@ func (w *Webhook) Validate() error {
 	case w.Name == "" || len(w.Name) > maxNameLength:
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	case !strings.HasPrefix(w.URL, "https://") && !strings.HasPrefix(w.URL, "http://") || len(w.URL) > maxWebhookURL:
-		return Errorf(KindInvalid, "url", "url must be an https address of at most %d characters", maxWebhookURL)
+		return Errorf(KindInvalid, "url", "the address must begin with https and have at most %d characters", maxWebhookURL)
 	case len(w.Types) > maxWebhookTypes:
 		return Errorf(KindTooLarge, "types", "at most %d types", maxWebhookTypes)
 	}

@@ -314,7 +314,7 @@ func (c *check) texts(s *Schema, given, field string, several bool) []string {
 	case err == nil && !slices.ContainsFunc(meant, tooLong):
 		return meant
 	case err == nil || !several && tooLong(given):
-		c.fault(field, "%s must have at most %d bytes of UTF-8", orBody(field), s.MaxLength)
+		c.fault(field, "%s is too long: at most %d bytes", orBody(field), s.MaxLength)
 	case len(s.Enum) > 0:
 		c.fault(field, "%s must be one of %s", orBody(field), strings.Join(s.Enum, ", "))
 	default:

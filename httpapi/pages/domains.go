@@ -84,7 +84,7 @@ func sure(asked question, act Act) Act {
 func ticked(field string, act Act) Act {
 	return func(v *Visit) (Done, error) {
 		if !v.Form.Has(field) {
-			return Done{}, directory.Errorf(directory.KindInvalid, field, "tick first whom it is about")
+			return Done{}, directory.Errorf(directory.KindInvalid, field, "select people first")
 		}
 		return act(v)
 	}

@@ -46,7 +46,7 @@ func one[T comparable](m *merging, field string, from, mine, now T) T {
 		return now
 	}
 	if now != from && now != mine {
-		m.clashes = append(m.clashes, directory.Errorf(directory.KindConflict, field, "somebody has changed this meanwhile to “%s”: send the form again to replace it", fmt.Sprint(now)))
+		m.clashes = append(m.clashes, directory.Errorf(directory.KindConflict, field, "somebody has changed this to “%s” in the meantime: submit the form again to replace it", fmt.Sprint(now)))
 	}
 	return mine
 }

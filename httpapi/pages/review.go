@@ -122,7 +122,7 @@ func applyRules(v *Visit) (Done, error) {
 	gain, _ := strconv.Atoi(v.Form.Get("gain"))
 	lose, _ := strconv.Atoi(v.Form.Get("lose"))
 	if lose > 0 && v.Form.Get("losing") != strconv.Itoa(lose) {
-		return Done{}, directory.Errorf(directory.KindInvalid, "losing", "type %d to confirm that so many people lose something", lose)
+		return Done{}, directory.Errorf(directory.KindInvalid, "losing", "enter %d to confirm that this many people lose access", lose)
 	}
 	before, err := ask(v, api.Do.GetAccess, api.None{})
 	if err != nil {

@@ -341,7 +341,7 @@ func draft(v *Visit) (in draftRules, said, err error) {
 	}
 	both := merging{}
 	in.AccessFields, in.Version = both.mergeRules(from, &in.AccessFields, &present.AccessFields), present.Version
-	said = directory.Errorf(directory.KindConflict, "", "somebody has changed the rules meanwhile: their changes are in yours now. Look at them, then go on")
+	said = directory.Errorf(directory.KindConflict, "", "somebody has changed the mappings in the meantime. Their changes were merged into yours: review them, then continue")
 	return in, directory.Together(append([]error{said}, both.clashes...)...), nil
 }
 

@@ -89,7 +89,7 @@ func (b Brand) with(c Choices, root string) (*Brand, error) {
 		return nil, wrong("name", "name must be one line of at most %d characters", maxBrandName)
 	}
 	if u, err := url.Parse(c.Support); c.Support != "" && (err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
-		return nil, wrong("support_url", "%s must be an https or mailto address", message.Field("support_url"))
+		return nil, wrong("support_url", "%s must be an https or e-mail address", message.Field("support_url"))
 	}
 	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)
 	if c.Color != "" {

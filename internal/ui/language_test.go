@@ -114,7 +114,7 @@ func TestLanguage_Translate(t *testing.T) {
 		message  message.Message
 		want     string
 	}{
-		{german, message.New("%d of %d people lose something", uint32(12345), 20000), "12.345 von 20.000 Personen verlieren Zugriff"},
+		{german, message.New("%d of %d people lose access", uint32(12345), 20000), "12.345 von 20.000 Personen verlieren Zugriff"},
 		{german, message.New("group %q is empty", `%d "x" <b>`), `Die Gruppe "%d \"x\" <b>" ist leer`},
 		{german, message.New("%v", message.Errorf("group %q is empty", "name")), `Die Gruppe "name" ist leer`},
 		{german, message.New("not translated: %d %%", 1000), "not translated: 1000 %"},

@@ -306,7 +306,7 @@ func TestOrgExport_interrupted(t *testing.T) {
 		if delete(busy, "/"+below); now {
 			w.Header().Set("Retry-After", "1")
 			w.WriteHeader(http.StatusServiceUnavailable)
-			_, _ = w.Write([]byte(`{"status":503,"title":"Briefly unavailable"}`))
+			_, _ = w.Write([]byte(`{"status":503,"title":"Temporarily unavailable"}`))
 		}
 		return now
 	})

@@ -124,7 +124,7 @@ func TestMapping_outdatedUnasked(t *testing.T) {
 	}))
 	defer late.Close()
 	out, complaint, code := s.bare("", "mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--yes", "--url", late.URL, "--token-file", s.file)
-	if code != 1 || !strings.Contains(complaint, "since the preview groups or rules have changed") || !strings.Contains(squeezed(out), "team Design +0 −0, gone") {
+	if code != 1 || !strings.Contains(complaint, "groups or mappings have changed since the preview") || !strings.Contains(squeezed(out), "team Design +0 −0, gone") {
 		t.Errorf("exit %d: %s\n%s", code, complaint, out)
 	}
 }
