@@ -108,7 +108,7 @@ func TestOrganizations_provisioning(t *testing.T) {
 		t.Fatalf("changed to %v", changed)
 	}
 	problem := o.refused(ask{method: "PATCH", path: path, body: `{"scim":"active"}`}, http.StatusConflict, "scim")
-	if !strings.Contains(problem["detail"].(string), "sign-in is live") {
+	if !strings.Contains(problem["detail"].(string), "before single sign-on is set up") {
 		t.Fatalf("refused with %v", problem["detail"])
 	}
 	o.must(http.StatusOK, ask{method: "PUT", path: settingsPath, body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],"scim_without_sign_in":true}`})

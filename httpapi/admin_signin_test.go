@@ -308,7 +308,7 @@ func TestConnections_addressesAreRoutes(t *testing.T) {
 			if !ok {
 				t.Fatalf("%s is %v", member, conn[member])
 			}
-			if got := o.do(ask{method: method, path: below, token: "-", host: "us.example.com"}); strings.Contains(strings.ToLower(got.body), "nothing at this address") || got.status == http.StatusMethodNotAllowed {
+			if got := o.do(ask{method: method, path: below, token: "-", host: "us.example.com"}); strings.Contains(strings.ToLower(got.body), "this page does not exist") || got.status == http.StatusMethodNotAllowed {
 				t.Errorf("%s %s: %d %s", member, below, got.status, got.body)
 			}
 		}

@@ -135,7 +135,7 @@ func TestPhone_refuses(t *testing.T) {
 		"too large":        {http.MethodPut, "", `{"number":"` + strings.Repeat("1", 70_000) + `"}`, nil, 413, "at most"},
 		"from elsewhere":   {http.MethodPut, "", number, []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages"},
 		"code elsewhere":   {http.MethodPost, "/code", "", []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages"},
-		"no code yet":      {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "ask for a new one"},
+		"no code yet":      {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "a new one"},
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
 		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {

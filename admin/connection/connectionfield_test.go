@@ -149,7 +149,7 @@ func TestField_console07_domainOfAnotherConnection(t *testing.T) {
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in)) // a program may know that it is free by then
 	in.FreeDomains = true
 	words := apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "domains", apitest.FullPatch(in))
-	if !strings.Contains(words, `acme.example leads to the connection "Headquarters"`) || strings.Contains(words, first.Connection) {
+	if !strings.Contains(words, `acme.example belongs to the connection "Headquarters"`) || strings.Contains(words, first.Connection) {
 		t.Error(words)
 	}
 	in.Domains = nil

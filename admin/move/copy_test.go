@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/console/importer"
+	"domicile/admin/importer"
 	"domicile/fsm/command"
 	"domicile/internal/api"
 )

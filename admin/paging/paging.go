@@ -19,7 +19,7 @@ const (
 // KindInvalid.
 func Parse(p api.Paging) (size int, after string, err error) {
 	if p.PageSize < 0 || p.PageSize > maxPageSize {
-		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "page_size must be 1 to %d", maxPageSize)
+		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be 1 to %d", "page_size", maxPageSize)
 	}
 	position, err := base64.RawURLEncoding.Strict().DecodeString(p.PageToken)
 	if err != nil {

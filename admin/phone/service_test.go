@@ -162,9 +162,9 @@ func TestConfirm_refuses(t *testing.T) {
 	}{
 		"no code":              {"ada", challenge, "", directory.KindInvalid, "8 digits"},
 		"letters":              {"ada", challenge, "1234567a", directory.KindInvalid, "8 digits"},
-		"without a challenge":  {"ada", "", code, directory.KindConflict, "no code waits"},
-		"a broken challenge":   {"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "no code waits"},
-		"somebody else's code": {"alan", challenge, code, directory.KindConflict, "no code waits"},
+		"without a challenge":  {"ada", "", code, directory.KindConflict, "the code has expired"},
+		"a broken challenge":   {"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the code has expired"},
+		"somebody else's code": {"alan", challenge, code, directory.KindConflict, "the code has expired"},
 	} {
 		_, err := h.confirm(test.user, test.challenge, test.code)
 		refused(t, name, err, test.kind, test.part)
@@ -180,7 +180,7 @@ func TestConfirm_refuses(t *testing.T) {
 	refused(t, "another number meanwhile", err, directory.KindConflict, "changed since")
 	h.Advance(phone.CodeLife)
 	_, err = h.confirm("ada", challenge, code)
-	refused(t, "too late", err, directory.KindConflict, "took too long")
+	refused(t, "too late", err, directory.KindConflict, "the code has expired")
 }
 
 func TestConfirm_triesAreBounded(t *testing.T) {

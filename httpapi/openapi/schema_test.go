@@ -28,7 +28,7 @@ func TestDecode_namesTheMember(t *testing.T) {
 		}
 	}
 	long := `{"email":"` + strings.Repeat("é", 128) + `"}` // 128 characters
-	if err := openapi.BodyOf[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil || !strings.Contains(err.Error(), "email must have at most 254 bytes") {
+	if err := openapi.BodyOf[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil || !strings.Contains(err.Error(), "email is too long: at most 254 bytes") {
 		t.Errorf("256 bytes: %v", err)
 	}
 	var read api.NewConnection

@@ -139,7 +139,7 @@ func TestOrg(t *testing.T) {
 	}
 	s.fails(1, `slug "acme" is taken`, "org", "create", "acme")
 	s.fails(1, `slug "acme" is taken`, "org", "create", "Acme")
-	s.fails(1, "slug must be", "org", "create", "acme_inc")
+	s.fails(1, "the short name must be", "org", "create", "acme_inc")
 	s.fails(1, "must be one word", "org", "create", "Acme Inc")
 	s.fails(1, `there is no organization "nobody"`, "org", "get", "nobody")
 	s.fails(1, `there is no organization "../x"`, "org", "get", "../x")
@@ -183,7 +183,7 @@ func TestConnection(t *testing.T) {
 	}
 	secret := writeFile(t, "secret", "hush\n")
 	base := []string{"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "domicile"}
-	s.fails(1, "client_secret is required", base...)
+	s.fails(1, "a client secret is required", base...)
 	var made, again api.Connection
 	s.json(&made, append(base, "--client-secret-file", secret, "--scope", "groups")...)
 	if made.RedirectURI == "" || !made.Enabled || made.Discovery.TokenEndpoint != issuer.URL+"/token" {

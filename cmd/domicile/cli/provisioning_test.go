@@ -50,7 +50,7 @@ func TestOrg_provisioning(t *testing.T) {
 	if org.SCIM != "off" || org.SCIMBase != "" || org.Principal != "Okta" || org.TokenMode != "single" || org.DeletePolicy != "deactivate" {
 		t.Fatalf("made %+v", org)
 	}
-	s.fails(1, "before sign-in is live", "org", "update", "acme", "--scim", "active")
+	s.fails(1, "before single sign-on is set up", "org", "update", "acme", "--scim", "active")
 	s.run("settings", "set", "--scim-without-sign-in")
 	if out := s.run("org", "update", "acme", "--scim", "active", "--scim-paused"); !strings.Contains(squeezed(out), "scim active ") || !strings.Contains(squeezed(out), "scim paused yes ") {
 		t.Fatalf("updated to\n%s", out)

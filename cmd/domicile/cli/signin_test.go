@@ -85,7 +85,7 @@ func TestConnectionRequest(t *testing.T) {
 		t.Fatalf("got\n%s", out)
 	}
 	set := []string{"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "subsidiary", "--client-secret-file", secret, "--domain"}
-	s.fails(1, `leads to the connection "`, append(set, "Corp.example")...)
+	s.fails(1, `belongs to the connection "`, append(set, "Corp.example")...)
 	s.json(&conn, append(set, "Sub.example")...)
 	if len(conn.Domains) != 1 || conn.Domains[0] != "sub.example" {
 		t.Fatalf("set %+v", conn)
