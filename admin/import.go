@@ -42,7 +42,9 @@ func (s *Service) importPart(ctx context.Context, at api.At, in api.ImportPart) 
 func (s *Service) on(draft *importer.Draft) *Service {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = draft, draft
-	return &Service{Ledger: ledger.Ledger{Proposer: draft, Viewer: draft, Try: deps.Try}, deps: deps}
+	scoped := &Service{Ledger: ledger.Ledger{Proposer: draft, Viewer: draft, Try: deps.Try}, deps: deps}
+	scoped.connections = scoped.newConnectionService()
+	return scoped
 }
 
 func (s *Service) draftPart(ctx context.Context, at api.At, draft *importer.Draft, in *api.ImportPart) (out api.ImportOutcomes, err error) {

@@ -101,10 +101,7 @@ func New(deps Deps) (*Service, error) {
 		}),
 		operations: make(map[string]api.Bound),
 	}
-	s.connections = connection.New(books, connection.Deps{
-		Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Egress: deps.Egress, DNS: deps.DNS, NewID: deps.NewID,
-		Now: deps.Now, Refuses: deps.Refuses, LocksOut: deps.LocksOut, ChangeOrganization: s.changeOrganizationIn,
-	})
+	s.connections = s.newConnectionService()
 	s.recovery = &recovery.Service{
 		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
 		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
@@ -116,4 +113,20 @@ func New(deps Deps) (*Service, error) {
 		s.operations[operation.ID] = operation
 	}
 	return s, nil
+}
+
+// newConnectionService returns a connection service that uses the same ledger as s.
+func (s *Service) newConnectionService() *connection.Service {
+	return connection.New(s.Ledger, connection.Deps{
+		Keyring:            s.deps.Keyring,
+		Identity:           s.deps.Identity,
+		Region:             s.deps.Region,
+		Egress:             s.deps.Egress,
+		DNS:                s.deps.DNS,
+		NewID:              s.deps.NewID,
+		Now:                s.deps.Now,
+		Refuses:            s.deps.Refuses,
+		LocksOut:           s.deps.LocksOut,
+		ChangeOrganization: s.changeOrganizationIn,
+	})
 }
