@@ -194,14 +194,14 @@ func TestConnection(t *testing.T) {
 		t.Fatalf("set again to %+v", again)
 	}
 	out, complaint, code := s.bare("other secret\n", append(base, "--id", made.ID, "--client-secret-file", "-", "--url", s.url, "--token-file", s.file)...)
-	if code != 0 || !strings.Contains(out, "token endpoint  ") && !strings.Contains(out, "token endpoint") {
+	if code != 0 || !strings.Contains(out, "token endpoint") {
 		t.Fatalf("exit %d: %s\n%s", code, complaint, out)
 	}
 	list := s.run("connection", "list", "acme")
 	if !strings.HasPrefix(list, "ISSUER ") || !strings.Contains(list, issuer.URL+"  domicile   enabled") || strings.Contains(list, "hush") {
 		t.Fatalf("listed\n%s", list)
 	}
-	s.fails(1, "issuer", "connection", "set", "acme", "--issuer", "https://10.0.0.1", "--client-id", "x", "--client-secret-file", secret)
+	s.fails(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x", "--client-secret-file", secret)
 	s.fails(2, "--issuer and --client-id", "connection", "set", "acme")
 	s.run("connection", "delete", "acme", made.ID)
 	s.fails(1, "there is no connection", "connection", "delete", "acme", made.ID)
