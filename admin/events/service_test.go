@@ -81,7 +81,7 @@ func TestList_organizationDeleted(t *testing.T) {
 
 // The reader's position is the last expired event of another organization, which alone is no reason to read a snapshot.
 func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
-	l := consoletest.NewLedger(t)
+	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
 		l.Must(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
 	}
